@@ -117,7 +117,7 @@ internal static class Catalog
     ];
 
     /// <summary>The results that must not be worse than the reference build's: every DEngine figure that a ratio uses, and a few more.</summary>
-    public static IReadOnlyList<(string Case, string Figure)> Judged { get; } =
+    public static IReadOnlyList<(string Case, string Figure)> RegressionChecked { get; } =
     [
         .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => IsOurs(line.Case) && line.Figure != Figure.MeanMs)
             .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond), ("service-order", Figure.PerSecond)])

@@ -382,7 +382,7 @@ public sealed class Applier
         bool mayBeRepeat = envelope.Sequence >= replies.AcknowledgedBelow && replies.Fits(envelope.Sequence);
         if (mayBeRepeat && replies.TryGet(envelope.Sequence, out CommandFingerprint first, out reply) && first == CommandFingerprint.Of(envelope.Command))
             return ApplyStatus.Duplicate;
-        AccessVerdict.Unauthenticated.ToReply(Applied.Index).Write(_reply);
+        AccessCheckResult.Unauthenticated.ToReply(Applied.Index).Write(_reply);
         reply = _reply.WrittenSpan;
         return ApplyStatus.Malformed;
     }

@@ -239,7 +239,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         return _header.CompactRevision > before;
     }
 
-    private StoreReply? RejectionOfRevision(long revision) => _header.Judge(revision, _lastApplied - 1) switch
+    private StoreReply? RejectionOfRevision(long revision) => _header.CheckRevision(revision, _lastApplied - 1) switch
     {
         StoreStatus.Ok => null,
         StoreStatus.Compacted => Rejected(StoreStatus.Compacted, _header.CompactRevision),

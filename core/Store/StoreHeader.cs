@@ -22,7 +22,7 @@ internal readonly record struct StoreHeader(long Revision, long CompactRevision,
         + ((ulong)Clock.NowMs * 0x85EBCA77C2B2AE63) + ((ulong)Clock.Term * 0x27D4EB2F165667C5) + ((ulong)Clock.StampMs * 0xD6E8FEB86659FD93);
 
     /// <summary>Returns whether a revision can be read in a state with the given applied index, and if not, why. Revision 0 means the current state.</summary>
-    public StoreStatus Judge(long revision, long appliedIndex) =>
+    public StoreStatus CheckRevision(long revision, long appliedIndex) =>
         revision == 0 ? StoreStatus.Ok
         : !HasHistory ? StoreStatus.UpgradeRequired
         : revision < CompactRevision ? StoreStatus.Compacted

@@ -50,7 +50,7 @@ internal sealed class RestoredCluster
     public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineBooks? oldBooks = null)
     {
         (_backup, _random) = (backup, random);
-        _id = BackupFileJudge.Verify(backup, ref _random);
+        _id = BackupFileChecker.Verify(backup, ref _random);
         LevelChecker.JudgeBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.Beside(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero } };
@@ -75,7 +75,7 @@ internal sealed class RestoredCluster
     /// <summary>The number of nodes that form the cluster.</summary>
     public int VoterCount => _plan.NodeCount - _plan.Spares;
 
-    public void JudgeDamagedFiles() => BackupFileJudge.JudgeDamaged(_backup, CreateMachine, ref _random);
+    public void JudgeDamagedFiles() => BackupFileChecker.JudgeDamaged(_backup, CreateMachine, ref _random);
 
     /// <summary>
     /// Restores a node's directory, and simulates a power loss immediately afterwards. Half of the time, a power loss also interrupts an earlier attempt.
@@ -102,7 +102,7 @@ internal sealed class RestoredCluster
             disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
         }
 
-        BackupFileJudge.JudgeInterrupted(_backup, disk);
+        BackupFileChecker.JudgeInterrupted(_backup, disk);
         _world.Nodes[position].Disk.Become(disk);
     }
 
@@ -159,7 +159,7 @@ internal sealed class RestoredCluster
             _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
         }
 
-        if (ServiceJudge.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
+        if (ServiceLivenessChecker.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
     }
 
     /// <summary>

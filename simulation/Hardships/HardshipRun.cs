@@ -91,7 +91,7 @@ internal sealed class HardshipRun
         }
 
         Phases.CompareDigests(_world);
-        if (Phases.JudgeHistory(_world) is { Length: > 0 } undecided) return Ending.StuckIf(undecided);
+        if (Phases.CheckHistory(_world) is { Length: > 0 } undecided) return Ending.StuckIf(undecided);
         return _world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, Phases.DescribeLoss(_world)) : Ending.Passed;
     }
 

@@ -64,7 +64,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         CheckTerm();
         Phases.CompareDigests(world);
         world.Machine.JudgeContexts();
-        return Ending.StuckIf(Phases.JudgeHistory(world));
+        return Ending.StuckIf(Phases.CheckHistory(world));
     }
 
     private static byte[] Encode(int commands) => commands == 1 ? [.. Prefix, Command]

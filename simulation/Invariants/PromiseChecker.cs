@@ -45,7 +45,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
         if (target == node.Id) throw new ViolationException($"WIRE {node.Id} sends a {kind} to itself, where nothing arrives");
         if (!IsPromise(kind)) return;
-        var judge = new Judge(this, node, position, target);
+        var judge = new MessageChecker(this, node, position, target);
         if (_decoder.DecodePeerMessage(frame, ref judge) is var error and not DecodeError.None)
             throw new ViolationException($"WIRE {node.Id} sends a frame that cannot be decoded: {error}");
     }
@@ -103,7 +103,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             throw new ViolationException($"REC {node.Id} gives {previous} for what precedes {answer.Anchor}; that is of term {term}");
     }
 
-    private readonly struct Judge(PromiseChecker owner, Node node, int position, NodeId target) : IPeerMessageHandler
+    private readonly struct MessageChecker(PromiseChecker owner, Node node, int position, NodeId target) : IPeerMessageHandler
     {
         private readonly DurableShadow _disk = owner.DiskOf(position);
 

@@ -62,7 +62,7 @@ internal sealed class TrackedOperation(OperationStep step, int beginRow)
     public int BeginRow { get; } = beginRow;
 
     /// <summary>Whether the operation is recorded in the history. Other operations are checked immediately by other checkers.</summary>
-    public bool IsInHistory { get; } = ClientOperation.JudgeOf(step) == Judge.History;
+    public bool IsInHistory { get; } = ClientOperation.CheckerKindOf(step) == CheckerKind.History;
 
     /// <summary>The row at which the operation ended, or -1 if it never ended.</summary>
     public int EndRow { get; set; } = -1;

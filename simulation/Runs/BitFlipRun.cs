@@ -23,7 +23,7 @@ public static class BitFlipRun
         var world = new SimulatedWorld(plan, script: null);
         var outcome = BitFlipOutcome.None;
         string file = "";
-        RunResult run = Simulator.Judge(world, plan, Carry);
+        RunResult run = Simulator.RunAndCheck(world, plan, Carry);
         return new BitFlipResult(run, outcome, file);
 
         Ending Carry()

@@ -46,7 +46,7 @@ internal static class Phases
         world.Machine?.JudgeContexts();
         JudgeOfArchive(world, plan)?.JudgeAll();
         world.Restores.JudgeAll();
-        string undecided = JudgeHistory(world);
+        string undecided = CheckHistory(world);
         return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
     }
 
@@ -87,10 +87,10 @@ internal static class Phases
         // States are compared at a rate that depends on the disk, and a halted replica polls its peers with increasing backoff.
         if (world.Machine is { } books)
             quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (books.MayHalt ? 150 : 0));
-        if (EmptyMemberJudge.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
+        if (EmptyMemberOutcomeChecker.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
-        if (ServiceJudge.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
-        if (StoreJudge.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
+        if (ServiceLivenessChecker.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
+        if (StoreMaintenanceChecker.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
@@ -119,16 +119,16 @@ internal static class Phases
         if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
         // An election at the very end may have triggered another snapshot, which takes time on a slow disk.
-        world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
-        string leftover = LeftoverJudge.FindLeftoversAfterSaves(world, plan, quiet);
+        world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverChecker.IsSnapshotDue(world, plan));
+        string leftover = LeftoverChecker.FindLeftoversAfterSaves(world, plan, quiet);
         if (leftover.Length > 0) return leftover;
-        if (SpaceJudge.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
+        if (DiskSpaceChecker.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
         world.CheckAnswers();
         world.Divergence.JudgeEnd(world);
-        string uncompared = ComparisonJudge.FindUncompared(world, quiet);
+        string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
         if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
-        string rotten = ScrubJudge.FindRot(world, plan);
+        string rotten = ScrubChecker.FindRot(world, plan);
         if (rotten.Length > 0) return rotten;
         return Operate(world, plan, bound, quiet);
     }
@@ -136,27 +136,27 @@ internal static class Phases
     /// <summary>Applies operator actions and single faults to the settled cluster, and then runs the final checks.</summary>
     private static string Operate(SimulatedWorld world, RunPlan plan, TimeSpan bound, TimeSpan quiet)
     {
-        if (new PriceJudge(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
+        if (new CostBoundChecker(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
         string handOver = HandOver(world, plan, bound);
         if (handOver.Length > 0) return handOver;
-        string refused = MembershipJudge.FindRejectedChange(world, plan);
+        string refused = MembershipChangeChecker.FindRejectedChange(world, plan);
         if (refused.Length > 0) return refused;
-        string unreplaced = ReplacementJudge.FindUnreplaced(world, quiet * 3);
+        string unreplaced = ReplacementOutcomeChecker.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         world.States.JudgeEncoding();
-        if (MembershipJudge.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
-        if (SpaceJudge.FindWasteAfterDeletions(world, plan, quiet) is { Length: > 0 } waste) return waste;
+        if (MembershipChangeChecker.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
+        if (DiskSpaceChecker.FindWasteAfterDeletions(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
         CompareDigests(world);
         JudgeCounters(world);
         world.Machine?.JudgeContexts();
         JudgeOfArchive(world, plan)?.JudgeAll();
         world.Restores.JudgeAll();
-        return JudgeHistory(world);
+        return CheckHistory(world);
     }
 
-    private static ArchiveJudge? JudgeOfArchive(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveJudge(world, plan, archive) : null;
+    private static ArchiveRestoreChecker? JudgeOfArchive(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveRestoreChecker(world, plan, archive) : null;
 
     /// <summary>Transfers leadership in a settled cluster while no client writes. The new leader must take over immediately and serve reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
@@ -311,7 +311,7 @@ internal static class Phases
         world.Counters.JudgeEnd(key => long.TryParse(best?.ValueOf(key), CultureInfo.InvariantCulture, out long count) ? count : 0);
     }
 
-    public static string JudgeHistory(SimulatedWorld world)
+    public static string CheckHistory(SimulatedWorld world)
     {
         foreach (History history in world.Histories.All)
         {

@@ -25,13 +25,13 @@ public static class Simulator
     {
         using IDisposable? instances = plan.Machine?.Instances;
         var world = new SimulatedWorld(plan, options.Script) { Recording = options.Recording, Watcher = options.Watcher };
-        RunResult result = Judge(world, plan, () => RunPhases(world, plan, options));
+        RunResult result = RunAndCheck(world, plan, () => RunPhases(world, plan, options));
         options.OnEnd?.Invoke(world);
         return result;
     }
 
     /// <summary>Executes a run and returns its result, whether it ends normally or with an exception.</summary>
-    internal static RunResult Judge(SimulatedWorld world, RunPlan plan, Func<Ending> run)
+    internal static RunResult RunAndCheck(SimulatedWorld world, RunPlan plan, Func<Ending> run)
     {
         Ending ending;
         Exception? cause = null;

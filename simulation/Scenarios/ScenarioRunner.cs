@@ -148,7 +148,7 @@ internal sealed class ScenarioRun
             Carry(statement);
         }
 
-        return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.JudgeHistory(World));
+        return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.CheckHistory(World));
     }
 
     /// <summary>Executes one statement. A test may call this after <see cref="Do"/>, to continue the scenario.</summary>

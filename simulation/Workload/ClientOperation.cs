@@ -9,7 +9,7 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>The checker that validates the responses to an operation.</summary>
-internal enum Judge : byte
+internal enum CheckerKind : byte
 {
     /// <summary>The history is checked for linearizability at the end of the run.</summary>
     History,
@@ -28,7 +28,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public TimeSpan StartedAt { get; } = startedAt;
 
-    public Judge Judge { get; } = JudgeOf(step);
+    public CheckerKind Judge { get; } = CheckerKindOf(step);
 
     /// <summary>Whether the operation is read-only, and so can be retried on any node.</summary>
     public bool IsRead { get; } = step.Function is ClientFunction.Read or ClientFunction.Scan;
@@ -78,13 +78,13 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public TimeSpan GiveUpAt { get; set; }
 
-    public static Judge JudgeOf(OperationStep step) => step.Function switch
+    public static CheckerKind CheckerKindOf(OperationStep step) => step.Function switch
     {
-        _ when step.Store != StoreAction.None => Judge.State,
-        ClientFunction.Scan => Judge.State,
-        ClientFunction.Add => Judge.Counter,
-        ClientFunction.Read when step.Consistency == ReadConsistency.Eventual => Judge.State,
-        ClientFunction.Read when WorkloadPlan.IsCounter(step.Key) => Judge.Counter,
-        _ => Judge.History,
+        _ when step.Store != StoreAction.None => CheckerKind.State,
+        ClientFunction.Scan => CheckerKind.State,
+        ClientFunction.Add => CheckerKind.Counter,
+        ClientFunction.Read when step.Consistency == ReadConsistency.Eventual => CheckerKind.State,
+        ClientFunction.Read when WorkloadPlan.IsCounter(step.Key) => CheckerKind.Counter,
+        _ => CheckerKind.History,
     };
 }

@@ -67,7 +67,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
             return nameof(HistoryEventType.Ok);
         }
 
-        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRejection.In(refusal) != AccessVerdict.Allowed)
+        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRejection.In(refusal) != AccessCheckResult.Allowed)
         {
             _ = JudgeReply(operation, reply, refusal.Revision);
             world.Contents.Add(Quantity.RefusedCalls);
@@ -96,8 +96,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
         if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
-        if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
-        if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
+        if (operation.Judge == CheckerKind.History) world.Histories.BeforeAnswer(client, source);
+        if (operation.Judge == CheckerKind.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
             // A deletion and a failed compare-and-swap both reveal the previous value, so the linearizability search must find an instant at which the key had
             // that value.
@@ -106,7 +106,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
             return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
         }
 
-        if (operation.Judge != Judge.Counter) world.History.Ok(client, now);
+        if (operation.Judge != CheckerKind.Counter) world.History.Ok(client, now);
         else if (world.States.Contains(source)) world.Counters.OnAdded(Client, operation.Key, CountMin(operation), count, source);
         return nameof(HistoryEventType.Ok);
     }
@@ -117,12 +117,12 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         LogPosition source = answer.Branch!.PositionAt(answer.View.AppliedIndex);
         switch (operation.Judge)
         {
-            case Judge.History:
+            case CheckerKind.History:
                 _lastRead[operation.Key] = answer.Value;
                 world.Histories.BeforeAnswer(client, source);
                 world.History.Ok(client, now, HistoryValue.From(answer.Value));
                 break;
-            case Judge.Counter:
+            case CheckerKind.Counter:
                 _ = long.TryParse(answer.Value, CultureInfo.InvariantCulture, out long count);
                 if (world.States.Contains(source)) world.Counters.OnRead(Client, operation.Key, CountMin(operation), count, source);
                 break;
@@ -160,7 +160,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// <summary>Records that the operation definitely did not happen.</summary>
     public string Failed(ClientOperation operation, TimeSpan now)
     {
-        if (operation.Judge == Judge.History) world.History.Fail(client, now);
+        if (operation.Judge == CheckerKind.History) world.History.Fail(client, now);
         else if (operation.Function == ClientFunction.Add && !IsForMachine(operation.Step)) world.Counters.OnFailed(operation.Key);
         return nameof(HistoryEventType.Fail);
     }
@@ -169,7 +169,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     public string Unknown(ClientOperation operation, TimeSpan now)
     {
         if (operation.IsRead) return Failed(operation, now);
-        if (operation.Judge == Judge.History) world.History.Info(client, now);
+        if (operation.Judge == CheckerKind.History) world.History.Info(client, now);
         return nameof(HistoryEventType.Info);
     }
 
@@ -216,11 +216,11 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         byte[] value = Encoding.UTF8.GetBytes(operation.Step.Value);
         HistoryRecorder history = world.History;
         operation.CountedOn = world.States;
-        if (operation.Judge == Judge.Counter) operation.CountMin = world.Counters.OnBegun(operation.Key, operation.Function == ClientFunction.Add);
+        if (operation.Judge == CheckerKind.Counter) operation.CountMin = world.Counters.OnBegun(operation.Key, operation.Function == ClientFunction.Add);
         switch (operation.Function)
         {
             case ClientFunction.Read:
-                if (operation.Judge == Judge.History) history.InvokeRead(client, operation.Key, now);
+                if (operation.Judge == CheckerKind.History) history.InvokeRead(client, operation.Key, now);
                 return [];
             case ClientFunction.Scan:
                 return [];

@@ -420,7 +420,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
-            case OperationOutcome.Malformed when AccessRejection.In(reply) == AccessVerdict.Unauthenticated:
+            case OperationOutcome.Malformed when AccessRejection.In(reply) == AccessCheckResult.Unauthenticated:
             case OperationOutcome.Malformed when _plan.Machine is { IsService: true } && operation.Function == ClientFunction.Add:
             case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RejectionCodec.Read(outcome, reply)!) == true:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):

@@ -22,7 +22,7 @@ internal sealed partial class SimulatedWorld
 
     public BackupShelf Backups { get; }
 
-    public RestoreJudge Restores { get; }
+    public RestoreChecker Restores { get; }
 
     /// <summary>Whether any node has been given a directory of another cluster.</summary>
     public bool HasUsedForeignDirectory { get; private set; }

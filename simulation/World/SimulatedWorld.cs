@@ -67,7 +67,7 @@ internal sealed partial class SimulatedWorld
         Commands = new CommandBooks(Branches);
         Machine = MachineBooks.Of(plan, Branches);
         MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(books => new MachineOperator(this, plan, books))] : [];
-        (Backups, Restores) = (new BackupShelf(this, plan), new RestoreJudge(this, plan));
+        (Backups, Restores) = (new BackupShelf(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =

@@ -307,8 +307,8 @@ public sealed partial class DEngineClient
                     ?? new OverloadedException("Too many reads are pending on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
                 ReadStatus.NoLeader => client.NotServed(),
-                ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Read.Summary),
-                ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, failed.Read.Summary),
+                ReadStatus.Unauthenticated => client.ErrorOf(AccessCheckResult.Unauthenticated, failed.Read.Summary),
+                ReadStatus.PermissionDenied => client.ErrorOf(AccessCheckResult.Denied, failed.Read.Summary),
                 ReadStatus.TooLarge => BeyondLimits(),
                 ReadStatus.Unreadable => new NotReadyException(
                     "The node cannot read this value from its disk. See its log for the cause, and try another node."),

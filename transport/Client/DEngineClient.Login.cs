@@ -49,9 +49,9 @@ public sealed partial class DEngineClient
     private async Call<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         // A rejection at apply time may only mean that the node did not know that authentication is enabled, and omitted the name in the client's certificate.
-        if (refused.Rejection == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
+        if (refused.Rejection == AccessCheckResult.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
             refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
-        return refused.Rejection == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Rejection, RequestSummary.Of(command.Span));
+        return refused.Rejection == AccessCheckResult.Allowed ? refused : throw ErrorOf(refused.Rejection, RequestSummary.Of(command.Span));
     }
 
     private async Call<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
@@ -86,12 +86,12 @@ public sealed partial class DEngineClient
         }
     }
 
-    private DEngineException ErrorOf(AccessVerdict verdict, RequestSummary request)
+    private DEngineException ErrorOf(AccessCheckResult verdict, RequestSummary request)
     {
         string? user = _options.User ?? (_transport.Tls?.Certificates.Current.Own is { } own ? CertificateChecks.CommonNameOf(own.TargetCertificate) : null);
         lock (_gate)
         {
-            if (verdict != AccessVerdict.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
+            if (verdict != AccessCheckResult.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
                 return request.ToAccessException(verdict, user);
             string message = $"Nothing was done. {failure}";
             return wire.WasLoginOverloaded ? new OverloadedException(message) : new UnauthenticatedException(message);

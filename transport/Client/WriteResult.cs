@@ -15,5 +15,5 @@ internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueRe
     public byte[]? OtherReply { get; init; }
 
     /// <summary>Whether the caller was denied access, by a node or at apply time. It is always Allowed if the outcome of the write is unknown.</summary>
-    public AccessVerdict Rejection => Outcome == OperationOutcome.Unknown ? AccessVerdict.Allowed : AccessRejection.In(Reply);
+    public AccessCheckResult Rejection => Outcome == OperationOutcome.Unknown ? AccessCheckResult.Allowed : AccessRejection.In(Reply);
 }

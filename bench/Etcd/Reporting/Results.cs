@@ -77,7 +77,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public IReadOnlyList<ComparedLine> BesideReference(Build build) =>
     [
-        .. from line in Catalog.Judged
+        .. from line in Catalog.RegressionChecked
            let comparison = Compare(line.Case, line.Figure, build)
            where comparison is not null
            select new ComparedLine(line.Case, line.Figure, comparison, IsDisturbed(line.Case)),

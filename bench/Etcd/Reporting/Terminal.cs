@@ -86,7 +86,7 @@ internal static class Terminal
 
         string RatioText(string name, string figure, Build build) => results.Compare(name, figure, build) is not { } comparison
             ? ""
-            : $"{(comparison.IsWorse is true && Catalog.Judged.Contains((name, figure)) ? "WORSE " : "")}{comparison.Ratio}";
+            : $"{(comparison.IsWorse is true && Catalog.RegressionChecked.Contains((name, figure)) ? "WORSE " : "")}{comparison.Ratio}";
 
         static string Text(Estimate? estimate) => estimate is null ? "" : Estimate.Text(estimate.Value);
     }

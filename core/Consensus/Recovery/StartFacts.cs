@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>What a node has read from its storage at startup. <see cref="StartVerdict.Of"/> decides what follows from it.</summary>
+/// <summary>What a node has read from its storage at startup. <see cref="StartupPlan.Of"/> decides what follows from it.</summary>
 internal sealed record StartFacts
 {
     /// <summary>The snapshot that has been loaded, or none if there is no intact snapshot.</summary>

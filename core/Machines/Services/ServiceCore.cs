@@ -91,7 +91,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     public long TermDateOffsetMs { get; set; } = long.MinValue;
 
     /// <summary>The elapsed time against which this node last checked deadlines. Any thread may read it.</summary>
-    public TimeSpan JudgedTime { get; set; }
+    public TimeSpan LastDeadlineCheckTime { get; set; }
 
     /// <summary>The service's data as of the last applied entry.</summary>
     public abstract ServiceData Applied { get; protected set; }

@@ -23,9 +23,9 @@ internal enum AfterRead : byte
 /// </summary>
 /// <param name="Verdict">The result according to the permissions that were passed in.</param>
 /// <param name="Mark">Identifies the caller to the log and the leader. It is <c>default</c> if authentication is disabled.</param>
-internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark)
+internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark Mark)
 {
-    public bool IsAllowed => Verdict == AccessVerdict.Allowed;
+    public bool IsAllowed => Verdict == AccessCheckResult.Allowed;
 
     /// <summary>
     /// Whether the request is denied according to user data that may be outdated. If so, the caller is told that the node is not ready instead.
@@ -40,8 +40,8 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
     {
         if (!rights.IsEnabled) return default;
         CallerMark mark = caller.MarkIn(rights);
-        if (request.Query is StoreQuery.Users users) return new((answer?.Access ?? rights.ViewOf(mark, users)).VerdictOn(users), mark);
-        if (rights.PermissionsOf(mark) is not { } given) return new(AccessVerdict.Unauthenticated, mark);
+        if (request.Query is StoreQuery.Users users) return new((answer?.Access ?? rights.ViewOf(mark, users)).Authorize(users), mark);
+        if (rights.PermissionsOf(mark) is not { } given) return new(AccessCheckResult.Unauthenticated, mark);
         bool isAllowed = request.Kind switch
         {
             StoreRequestKind.OfUser => true,
@@ -52,7 +52,7 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
             StoreRequestKind.OfService => given.MayUse(request.Service!.Service, request.Service.Access, request.Service.Message),
             _ => throw new InvariantViolationException($"unknown request {request.Kind}"),
         };
-        return new(isAllowed ? AccessVerdict.Allowed : AccessVerdict.Denied, mark);
+        return new(isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied, mark);
     }
 
     /// <summary>

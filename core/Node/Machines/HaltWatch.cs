@@ -36,7 +36,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
     /// <param name="isConnected">Tests whether a member is connected. A member that is down reports no halt, but does not run the state machine either.</param>
     /// <param name="now">The time of the pass.</param>
     /// <returns>The halt, or null if no state machine keeps this node from being ready.</returns>
-    public LoneHalt? Judge(Membership members, bool hasLeader, Predicate<NodeId> isConnected, TimeSpan now)
+    public LoneHalt? FindLoneHalt(Membership members, bool hasLeader, Predicate<NodeId> isConnected, TimeSpan now)
     {
         if (!IsAnnounced) _startsBefore = [.. Others()];
 
@@ -47,14 +47,14 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         foreach (Replica replica in set.Replicas)
         {
             if (!_trials.TryGetValue(replica, out HaltHistory? trial)) _trials[replica] = trial = new HaltHistory();
-            LoneHalt? halt = Judge(replica, trial, members, mayBeUp, now);
+            LoneHalt? halt = FindLoneHalt(replica, trial, members, mayBeUp, now);
             found ??= halt;
         }
 
         return found;
     }
 
-    private LoneHalt? Judge(Replica replica, HaltHistory trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
+    private LoneHalt? FindLoneHalt(Replica replica, HaltHistory trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
     {
         // A replayed state is hashed off the event loop, and may still turn out to differ.
         if (replica.IsRunning && (trial.HasRun || replica is { IsVerified: true, CodeFault: null }))

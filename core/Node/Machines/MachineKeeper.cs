@@ -457,7 +457,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private void TellLoneHalt(TimeSpan now)
     {
         _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
-        LoneHalt? found = _halts.Judge(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
+        LoneHalt? found = _halts.FindLoneHalt(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
         LoneRepair = found is null ? null : RepairOf(set.Find(found.Name)!);
         if (found != _loneHalt) set.QueueEvent(new LoneHaltChanged(_loneHalt = found));
     }

@@ -44,7 +44,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
             if (replica.Code?.Service is not { } service) continue;
             service.TermDateOffsetMs = _date.OffsetMs;
             service.TermStartIndex = raft.TermStartIndex;
-            service.JudgedTime = time?.Elapsed ?? service.JudgedTime;
+            service.LastDeadlineCheckTime = time?.Elapsed ?? service.LastDeadlineCheckTime;
             if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
         }
 

@@ -126,7 +126,7 @@ public sealed record NodeRecovery
     {
         StartFacts facts = reader.Read();
 
-        StartVerdict verdict = StartVerdict.Of(facts);
+        StartupPlan verdict = StartupPlan.Of(facts);
         if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Rejection(verdict.SnapshotDamage, reader.Restore);
 
         StartWriter.Write(log, snapshots, facts, verdict);

@@ -10,7 +10,7 @@ namespace DEngine.Core.Recovery;
 /// </summary>
 internal static class StartWriter
 {
-    public static void Write(ILogStorage log, ISnapshotStorage snapshots, StartFacts facts, StartVerdict verdict)
+    public static void Write(ILogStorage log, ISnapshotStorage snapshots, StartFacts facts, StartupPlan verdict)
     {
         if (!facts.Contradicted.IsNone) snapshots.Remove(facts.Contradicted);
 

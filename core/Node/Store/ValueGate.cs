@@ -35,13 +35,13 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
     private int HeldBytesMax => store.Engine.Limits.Of(StepLimit.GateBytes, StoreLimits.StoredBytesMax);
 
     /// <summary>Returns true if checking the first command in the queue again would have no effect.</summary>
-    /// <param name="isSettled">As for <see cref="Judge"/>.</param>
+    /// <param name="isSettled">As for <see cref="Check"/>.</param>
     public bool IsClosed(bool isSettled) => Wait == GateWait.ForRead ? _fetch is not null : Wait == GateWait.ForLog && !isSettled;
 
     /// <summary>Decides whether a command may enter the log now. It reads no page.</summary>
     /// <param name="payload">The command's payload.</param>
     /// <param name="isSettled">Whether no entry in the log will change a key, so that the command would be applied to the current state.</param>
-    public GateVerdict Judge(ReadOnlySpan<byte> payload, bool isSettled)
+    public GateResult Check(ReadOnlySpan<byte> payload, bool isSettled)
     {
         if (HeldValues.KeysReadBy(payload, store.Engine.Parser) is not [_, ..] keys) return default;
         if (!isSettled && _heldBytes > HeldBytesMax) return new(GateWait.ForLog);
@@ -57,7 +57,7 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
     }
 
     /// <summary>Makes the first command in the queue wait, and starts to read its values if it waits for them.</summary>
-    /// <param name="wait">What the command waits for, as returned by <see cref="Judge"/>.</param>
+    /// <param name="wait">What the command waits for, as returned by <see cref="Check"/>.</param>
     /// <param name="line">That command and the commands after it, whose values are read into the cache.</param>
     /// <param name="now">The time of the pass.</param>
     public void Close(GateWait wait, IEnumerable<Entry> line, TimeSpan now)
@@ -86,7 +86,7 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
         return true;
     }
 
-    /// <summary>Holds the values that <see cref="Judge"/> returned for a command that has entered the log at this index.</summary>
+    /// <summary>Holds the values that <see cref="Check"/> returned for a command that has entered the log at this index.</summary>
     public void Hold(long index, HeldValues values)
     {
         _held.Enqueue((index, values));
@@ -141,4 +141,4 @@ internal enum GateWait
 /// <param name="Wait">What the command waits for, or none if it is proposed or rejected now.</param>
 /// <param name="Values">The values to hold until the command is applied, or null if it reads none.</param>
 /// <param name="Rejection">The rejection if the command needs a value that cannot be read, and otherwise null.</param>
-internal readonly record struct GateVerdict(GateWait Wait, HeldValues? Values = null, Rejection? Rejection = null);
+internal readonly record struct GateResult(GateWait Wait, HeldValues? Values = null, Rejection? Rejection = null);

@@ -84,7 +84,7 @@ internal sealed class Proposer(
         {
             Write write = _line.Peek();
             TimeSpan resumedAt = _resumedAt ?? now;
-            Verdict verdict = Judge(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
+            WriteCheckResult verdict = Judge(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
             if (verdict.Wait != GateWait.None)
             {
                 Values.OnWaiting(verdict.Wait, _line, now);
@@ -117,7 +117,7 @@ internal sealed class Proposer(
     /// <summary>
     /// Runs the checks, and returns the result of the first one that does not accept the write. If all accept it, the result has the sum of their costs.
     /// </summary>
-    private Verdict Judge(in Write write, TimeSpan now)
+    private WriteCheckResult Judge(in Write write, TimeSpan now)
     {
         bool isBarred = write.IsForwarded && copies.IsBarred(write.Target.Peer, write.Target.Id, write.Term);
         if (!condition.Serves || !raft.LeadsIn(write.Term) || isBarred) return Rejection.NoLeader;
@@ -125,15 +125,15 @@ internal sealed class Proposer(
         WriteCost cost = default;
         foreach (IWriteCheck check in Checks)
         {
-            Verdict verdict = check.Judge(write, now);
+            WriteCheckResult verdict = check.Check(write, now);
             if (!verdict.IsAccepted) return verdict;
             cost += verdict.Cost;
         }
 
-        return new Verdict(Cost: cost);
+        return new WriteCheckResult(Cost: cost);
     }
 
-    private void CarryOut(in Write write, in Verdict verdict, TimeSpan now)
+    private void CarryOut(in Write write, in WriteCheckResult verdict, TimeSpan now)
     {
         if (verdict.Rejection is { } refusal)
         {

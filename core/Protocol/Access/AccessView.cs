@@ -34,7 +34,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     /// Whether the caller may see all users and roles. A user without the root role sees only itself and its roles, and an unauthenticated caller sees only the
     /// status.
     /// </summary>
-    public required AccessVerdict FullAccess { get; init; }
+    public required AccessCheckResult FullAccess { get; init; }
 
     /// <summary>
     /// Whether service permissions were omitted from the roles, because clients before 0.4 cannot parse them. Only clients of 0.4 read this, as the response's
@@ -46,14 +46,14 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
         new StoreAuthStatus(fields.Flags(1)[0], fields.Number(min: 0)),
         fields.List(int.MaxValue, static fields => new StoreUser(fields.Name(), fields.Names(), fields.Flags(1)[0])), fields.Roles())
     {
-        FullAccess = (AccessVerdict)fields.Byte((byte)AccessVerdict.Denied),
+        FullAccess = (AccessCheckResult)fields.Byte((byte)AccessCheckResult.Denied),
     };
 
-    public AccessVerdict VerdictOn(StoreQuery.Users query) => query.Question switch
+    public AccessCheckResult Authorize(StoreQuery.Users query) => query.Question switch
     {
-        AccessQueryKind.AuthStatus => AccessVerdict.Allowed,
-        AccessQueryKind.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
-        AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
+        AccessQueryKind.AuthStatus => AccessCheckResult.Allowed,
+        AccessQueryKind.GetUser when Users.Any(user => user.Name == query.Name) => AccessCheckResult.Allowed,
+        AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessCheckResult.Allowed,
         _ => FullAccess,
     };
 

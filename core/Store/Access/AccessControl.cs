@@ -59,7 +59,7 @@ internal sealed class AccessControl(IStore? store)
     /// </summary>
     public bool TryReply(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (State.IsEnabled && Judge(caller, command) is not AccessVerdict.Allowed and var verdict)
+        if (State.IsEnabled && Judge(caller, command) is not AccessCheckResult.Allowed and var verdict)
         {
             verdict.ToReply(index).Write(reply);
             return true;
@@ -79,7 +79,7 @@ internal sealed class AccessControl(IStore? store)
     public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login is not 0 and var login ? State.FindLogin(login)?.Name : null;
 
     /// <summary>Returns true if the applied permissions allow a caller to run a command.</summary>
-    public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessVerdict.Allowed;
+    public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessCheckResult.Allowed;
 
     /// <summary>Returns true if the command came through a node that did not know that authentication is on.</summary>
     public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
@@ -90,17 +90,17 @@ internal sealed class AccessControl(IStore? store)
     private bool IsOfNode(ReadOnlySpan<byte> command) =>
         NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsLocalOnly(command));
 
-    private AccessVerdict Judge(CallerMark caller, ReadOnlySpan<byte> command)
+    private AccessCheckResult Judge(CallerMark caller, ReadOnlySpan<byte> command)
     {
-        if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessVerdict.Allowed;
-        if (State.PermissionsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
+        if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessCheckResult.Allowed;
+        if (State.PermissionsOf(caller) is not { } rights) return AccessCheckResult.Unauthenticated;
 
         // Not even root may fire a timer, or send a command that the service does not expose.
-        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessVerdict.Denied;
+        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessCheckResult.Denied;
 
         // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
         if (Level < FeatureLevel.Fifth && !rights.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
-            return AccessVerdict.Denied;
-        return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessVerdict.Allowed : AccessVerdict.Denied;
+            return AccessCheckResult.Denied;
+        return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
     }
 }

@@ -115,18 +115,18 @@ internal sealed class AccessState
 
     private AccessView FullViewOf(CallerMark caller, StoreQuery.Users? query)
     {
-        if (PermissionsOf(caller) is not { } rights) return View([], [], AccessVerdict.Unauthenticated);
-        if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessVerdict.Denied);
+        if (PermissionsOf(caller) is not { } rights) return View([], [], AccessCheckResult.Unauthenticated);
+        if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessCheckResult.Denied);
         return query?.Question switch
         {
-            AccessQueryKind.AuthStatus => View([], [], AccessVerdict.Allowed),
-            AccessQueryKind.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessVerdict.Allowed),
-            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
-            _ => View(_tables.Users.Values, _tables.Roles.Values, AccessVerdict.Allowed),
+            AccessQueryKind.AuthStatus => View([], [], AccessCheckResult.Allowed),
+            AccessQueryKind.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessCheckResult.Allowed),
+            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessCheckResult.Allowed),
+            _ => View(_tables.Users.Values, _tables.Roles.Values, AccessCheckResult.Allowed),
         };
     }
 
-    private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessVerdict whole) => new(
+    private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessCheckResult whole) => new(
         new StoreAuthStatus(IsEnabled, Revision),
         [.. users.Select(static user => user.Describe())],
         [.. roles.Select(static role => role with { Permissions = [.. role.Permissions], ServicePermissions = [.. role.ServicePermissions] })])

@@ -42,7 +42,7 @@ internal static class QueryReader
     {
         foreach (RangeOptions read in reads)
         {
-            if (root.Header.Judge(read.Revision, root.AppliedIndex) is not StoreStatus.Ok and var status) return Begin(root, status);
+            if (root.Header.CheckRevision(read.Revision, root.AppliedIndex) is not StoreStatus.Ok and var status) return Begin(root, status);
         }
 
         return null;

@@ -39,7 +39,7 @@ internal sealed class TimeSearch
     public TimeResponse RevisionAt(long dateMs)
     {
         TimeResponse found = Look(dateMs);
-        return found.Verdict == TimeVerdict.Exact ? found
+        return found.Verdict == TimeResultKind.Exact ? found
             : found with { EarlierMs = Nearest(found, static refusal => refusal.EarlierMs), LaterMs = Nearest(found, static refusal => refusal.LaterMs) };
     }
 
@@ -48,7 +48,7 @@ internal sealed class TimeSearch
         for (int obstacles = 0; obstacles < ObstaclesMax && beyond(refusal) is not 0 and var dateMs; obstacles++)
         {
             refusal = Look(dateMs);
-            if (refusal.Verdict == TimeVerdict.Exact) return dateMs;
+            if (refusal.Verdict == TimeResultKind.Exact) return dateMs;
         }
 
         return 0;
@@ -59,29 +59,29 @@ internal sealed class TimeSearch
     /// </summary>
     private TimeResponse Look(long dateMs)
     {
-        if (dateMs > _nowMs) return new(TimeVerdict.Future, EarlierMs: _nowMs);
+        if (dateMs > _nowMs) return new(TimeResultKind.Future, EarlierMs: _nowMs);
         return _runs.FindAll(run => run.FromMs <= dateMs && dateMs <= run.ToMs) switch
         {
             [] => LookBetweenRuns(dateMs),
             [var run] => LookIn(run, dateMs),
             [var first, var second, ..] =>
-                new(TimeVerdict.Ambiguous, EarlierMs: Math.Max(first.FromMs, second.FromMs) - 1, LaterMs: Math.Min(first.ToMs, second.ToMs) + 1),
+                new(TimeResultKind.Ambiguous, EarlierMs: Math.Max(first.FromMs, second.FromMs) - 1, LaterMs: Math.Min(first.ToMs, second.ToMs) + 1),
         };
     }
 
     private TimeResponse LookIn(Run run, long dateMs)
     {
         TimeMark mark = _timeline[_timeline.LastWhere(run.Start + 1, run.End, mark => mark.FirstMs <= dateMs)];
-        return mark.LastMs <= dateMs ? new(TimeVerdict.Exact, mark.Revision) : new(TimeVerdict.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
+        return mark.LastMs <= dateMs ? new(TimeResultKind.Exact, mark.Revision) : new(TimeResultKind.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
     }
 
     private TimeResponse LookBetweenRuns(long dateMs)
     {
         // No run covers this date, so a step skipped over it wherever two consecutive runs are on different sides of it.
         int[] steps = [.. Enumerable.Range(1, _runs.Count - 1).Where(i => (_runs[i - 1].ToMs < dateMs) != (_runs[i].ToMs < dateMs))];
-        if (steps is [var only] && _runs[only].FromMs > dateMs) return new(TimeVerdict.Exact, _timeline[_runs[only].Start].Revision);
+        if (steps is [var only] && _runs[only].FromMs > dateMs) return new(TimeResultKind.Exact, _timeline[_runs[only].Start].Revision);
         return new(
-            TimeVerdict.NoDate,
+            TimeResultKind.NoDate,
             EarlierMs: _runs.Select(static run => run.ToMs).Where(toMs => toMs < dateMs).DefaultIfEmpty().Max(),
             LaterMs: _runs.Select(static run => run.FromMs).Where(fromMs => fromMs > dateMs).DefaultIfEmpty().Min());
     }

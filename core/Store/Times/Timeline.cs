@@ -71,7 +71,7 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
     {
         int position = LastWhere(0, Count, mark => mark.Index <= revision);
         while (position >= 0 && this[position].IsStep) position--;
-        return position < 0 ? new(TimeVerdict.Span) : new(TimeVerdict.Span, EarlierMs: this[position].FirstMs, LaterMs: this[position].LastMs);
+        return position < 0 ? new(TimeResultKind.Span) : new(TimeResultKind.Span, EarlierMs: this[position].FirstMs, LaterMs: this[position].LastMs);
     }
 
     /// <summary>

@@ -55,7 +55,7 @@ internal sealed class TimelineKeeper
         Timeline? timeline = Volatile.Read(ref _published);
         var answer = new StoreResponse(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
         if (query is StoreQuery.TimeOf { Revision: var revision })
-            return revision > root.AppliedIndex ? answer with { Status = StoreStatus.FutureRevision } : answer with { Time = timeline?.TimeOf(revision) ?? new(TimeVerdict.Span) };
+            return revision > root.AppliedIndex ? answer with { Status = StoreStatus.FutureRevision } : answer with { Time = timeline?.TimeOf(revision) ?? new(TimeResultKind.Span) };
         if (timeline is null) return answer with { Status = StoreStatus.UpgradeRequired };
         long nowMs = new RecordedDate(Volatile.Read(ref _dateOffsetMs)).DateMsAt(now + new TimeSpan(Volatile.Read(ref _clockOffsetTicks)));
         return answer with { Time = new TimeSearch(timeline, nowMs).RevisionAt(((StoreQuery.RevisionAt)query).DateMs) };

@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Archives;
 
 /// <summary>
 /// Checks the archive during a run: which restore points it gains (B1) and loses (B4), what nodes report about it, and which entries they retain for it (B3).
-/// <see cref="ArchiveJudge"/> restores the points at the end of the run.
+/// <see cref="ArchiveRestoreChecker"/> restores the points at the end of the run.
 /// </summary>
 internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryArchive archive)
 {
@@ -135,7 +135,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// Checks that every revision since the first backup was restorable at some time, unless a limit or a fault explains the hole. Call it once the archived
     /// log has caught up.
     /// </summary>
-    public void JudgeHoles()
+    public void CheckHoles()
     {
         (long reach, ArchiveHistory reached) = (0, default);
         foreach (Stretch stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0).OrderBy(static stretch => stretch.FirstIndex))

@@ -40,9 +40,9 @@ internal static class AdmissionChecker
 
             void Compare(in StoreRequest request, bool isAllowed)
             {
-                AccessVerdict expected = !model.IsEnabled ? AccessVerdict.Allowed
-                    : !model.Logins.ContainsKey(user) ? AccessVerdict.Unauthenticated
-                    : isAllowed ? AccessVerdict.Allowed : AccessVerdict.Denied;
+                AccessCheckResult expected = !model.IsEnabled ? AccessCheckResult.Allowed
+                    : !model.Logins.ContainsKey(user) ? AccessCheckResult.Unauthenticated
+                    : isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
                 if (Admission.Of(rights, new NamedCaller(user), request).Verdict is var verdict && verdict != expected)
                     throw new ViolationException($"AUTH at index {rights.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
             }

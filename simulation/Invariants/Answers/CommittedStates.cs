@@ -129,7 +129,7 @@ internal sealed class CommittedStates
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
-        if (AccessRejection.In(outcome.Reply) != AccessVerdict.Allowed) _contents.Add(Quantity.AccessRefusals);
+        if (AccessRejection.In(outcome.Reply) != AccessCheckResult.Allowed) _contents.Add(Quantity.AccessRefusals);
         if (_states[^2].Store is { HasHistory: true } before && _records.State.CompactRevision > before.CompactRevision) _contents.Add(Quantity.Compactions);
         int keys = _records.Records.Count;
         if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();
@@ -145,7 +145,7 @@ internal sealed class CommittedStates
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
     public CommittedState At(long index) => _states[(int)index];
 
-    /// <summary>Checks the snapshot encoding at the end of a run. See <see cref="EncodingJudge"/>.</summary>
+    /// <summary>Checks the snapshot encoding at the end of a run. See <see cref="SnapshotEncodingChecker"/>.</summary>
     public void JudgeEncoding()
     {
         if (LastIndex == 0) return;
@@ -153,7 +153,7 @@ internal sealed class CommittedStates
         _applier.Publish();
         DeterministicRandom random = new Draws(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();
-        new EncodingJudge(_plan, Last).Judge(capture, ref random);
+        new SnapshotEncodingChecker(_plan, Last).Judge(capture, ref random);
     }
 
     private void CountSessions(in Entry entry, ApplyStatus status)

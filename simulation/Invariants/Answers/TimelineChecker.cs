@@ -48,11 +48,11 @@ internal sealed class TimelineChecker
     {
         TimeResponse answer = search.RevisionAt(dateMs);
         long? truth = RevisionAt(dateMs);
-        if (answer.Verdict == TimeVerdict.Exact ? answer.Revision != truth : truth is not null && dateMs % 1000 == 0)
+        if (answer.Verdict == TimeResultKind.Exact ? answer.Revision != truth : truth is not null && dateMs % 1000 == 0)
             throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, and the timeline says {answer}");
         foreach (long nearestMs in (ReadOnlySpan<long>)[answer.EarlierMs, answer.LaterMs])
         {
-            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Verdict != TimeVerdict.Exact || nearest.Revision != RevisionAt(nearestMs)))
+            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Verdict != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
                 throw new ViolationException($"TIME the refusal of {dateMs} names {nearestMs}, for which the timeline says {nearest}");
         }
     }

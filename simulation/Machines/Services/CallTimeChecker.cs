@@ -49,7 +49,7 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
     /// <summary>Returns the leader's elapsed time. For a call of an earlier term, that includes the time which only the date has counted.</summary>
     private TimeSpan TimeFor(PendingCall call) =>
         call.Id.Index < TermStartIndex && call.MadeAt.DateMs != 0 && Service.TermDateOffsetMs > call.MadeAt.DateOffsetMs
-            ? Service.JudgedTime + TimeSpan.FromMilliseconds(Service.TermDateOffsetMs - call.MadeAt.DateOffsetMs) : Service.JudgedTime;
+            ? Service.LastDeadlineCheckTime + TimeSpan.FromMilliseconds(Service.TermDateOffsetMs - call.MadeAt.DateOffsetMs) : Service.LastDeadlineCheckTime;
 
     private CallType? TypeOf(PendingCall call) => Service.Messages.Find(call.Message) as CallType;
 }

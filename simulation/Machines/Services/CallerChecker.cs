@@ -12,7 +12,7 @@ internal static class CallerChecker
     /// <param name="model">The model's state after that entry.</param>
     public static void Judge(in ApplyContext context, CommittedState model)
     {
-        if (AccessRejection.In(model.Outcome.Reply) is not AccessVerdict.Allowed and var verdict)
+        if (AccessRejection.In(model.Outcome.Reply) is not AccessCheckResult.Allowed and var verdict)
             throw new ViolationException($"AUTH a service applies entry {context.Index}; the model says {verdict}");
         if (context.Caller != model.Caller)
             throw new ViolationException($"AUTH a service is told that entry {context.Index} is from {context.Caller ?? "no user"}; the model says {model.Caller ?? "no user"}");

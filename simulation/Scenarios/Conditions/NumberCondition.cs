@@ -6,7 +6,7 @@ using DEngine.Core.Raft;
 namespace DEngine.Simulation.Scenarios.Conditions;
 
 /// <summary>The numeric properties of a node that a condition can test.</summary>
-internal enum JudgedNumber : byte
+internal enum CheckedNumber : byte
 {
     Term,
     Commit,
@@ -20,7 +20,7 @@ internal enum JudgedNumber : byte
 }
 
 /// <summary>Tests a numeric property of a node. The condition never holds for a node that is down.</summary>
-internal sealed record NumberCondition(string Text, int Node, JudgedNumber Number, Bound Bound) : Condition(Text)
+internal sealed record NumberCondition(string Text, int Node, CheckedNumber Number, Bound Bound) : Condition(Text)
 {
     public override bool Holds(Scene scene) => Read(scene) is { } number && Bound.Allows(number);
 
@@ -31,14 +31,14 @@ internal sealed record NumberCondition(string Text, int Node, JudgedNumber Numbe
         ? null
         : Number switch
         {
-            JudgedNumber.Term => node.Raft.Term,
-            JudgedNumber.Commit => node.Raft.CommitIndex,
-            JudgedNumber.Applied => node.AppliedIndex,
-            JudgedNumber.Last => node.Raft.Log.LastIndex,
-            JudgedNumber.First => node.Raft.Log.FirstIndex,
-            JudgedNumber.Refused => scene.World.Nodes[Node].Rejected,
-            JudgedNumber.Missing => node.Raft.MissingMembers.Count,
-            JudgedNumber.Snapshot => node.Raft.Snapshot.Last.Index,
+            CheckedNumber.Term => node.Raft.Term,
+            CheckedNumber.Commit => node.Raft.CommitIndex,
+            CheckedNumber.Applied => node.AppliedIndex,
+            CheckedNumber.Last => node.Raft.Log.LastIndex,
+            CheckedNumber.First => node.Raft.Log.FirstIndex,
+            CheckedNumber.Refused => scene.World.Nodes[Node].Rejected,
+            CheckedNumber.Missing => node.Raft.MissingMembers.Count,
+            CheckedNumber.Snapshot => node.Raft.Snapshot.Last.Index,
             _ => node.Raft.DurableIndex,
         };
 }

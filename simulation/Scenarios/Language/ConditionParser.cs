@@ -113,7 +113,7 @@ internal sealed class ConditionParser(RunPlan plan)
                 break;
         }
 
-        if (!Enum.TryParse(word, ignoreCase: true, out JudgedNumber number))
+        if (!Enum.TryParse(word, ignoreCase: true, out CheckedNumber number))
         {
             throw words.Wrong(
                 $"'{word}' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, "

@@ -100,7 +100,7 @@ internal sealed partial class SimulatedNode
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
-    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None) || HasLostValue;
+    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && CreateStartupChecker().Harm != PastHarm.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
     public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
@@ -113,11 +113,11 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
-        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
+        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsRotten && CreateStartupChecker().Harm != PastHarm.None);
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
-    public StartJudge JudgeOfStart() => new(Id, ReadTruth(Disk), _truth.Harm);
+    public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Harm);
 
     private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
         && (Faults.Sectors.AreIn(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
@@ -163,7 +163,7 @@ internal sealed partial class SimulatedNode
 
         // Remove the capacity limit. A full disk may delay the startup, which says nothing about the disk's contents.
         copy.CapacityBytes = long.MaxValue;
-        StartJudge judge = JudgeOfStart();
+        StartupChecker judge = CreateStartupChecker();
         try
         {
             bool isRepaired = BeginLife(copy).IsRepaired;

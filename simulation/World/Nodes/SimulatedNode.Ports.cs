@@ -294,7 +294,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
-        if (result is SnapshotResult.Reloaded && HasJudgedState) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
+        if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);

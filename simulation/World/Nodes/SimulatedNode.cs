@@ -176,7 +176,7 @@ internal sealed partial class SimulatedNode
     public IStore Store => _store!.Inner.Store;
 
     /// <summary>Whether the node's state must equal the model's.</summary>
-    public bool HasJudgedState => !IsWitness && !IsEstranged && !HasGoneWrong;
+    public bool MustMatchModel => !IsWitness && !IsEstranged && !HasGoneWrong;
 
     public ulong ComputeStoreDigest() => _store!.ComputeDigest();
 
@@ -223,7 +223,7 @@ internal sealed partial class SimulatedNode
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
-        StartJudge? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? JudgeOfStart() : null;
+        StartupChecker? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Harm = judge?.Harm ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });

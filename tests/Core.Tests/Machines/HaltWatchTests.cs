@@ -216,7 +216,7 @@ public sealed class HaltWatchTests : IDisposable
         Assert.True(IsReady());
     }
 
-    private bool IsReady() => _watch.Judge(Members, hasLeader: true, member => !_down.Contains(member.Value), _now) is null;
+    private bool IsReady() => _watch.FindLoneHalt(Members, hasLeader: true, member => !_down.Contains(member.Value), _now) is null;
 
     private void Start(uint node, uint starts) => Apply(new MachineControl.Announce(new NodeId(node), new Announcement(starts, _set.LocalMachines)).ToBytes());
 

@@ -26,11 +26,11 @@ public sealed class TimelineTests
         _replica.Wait(Minute);
 
         Assert.Equal([begin, begin, second, third, third], RevisionsAt(0, 1199, 2000, 2001, Minute));
-        Assert.Equal(new(TimeVerdict.Inexact, 0, Start + 1199, Start + 2000), _replica.RevisionAt(Start + 1500));
-        Assert.Equal(new(TimeVerdict.NoDate, LaterMs: Start), _replica.RevisionAt(Start - 1));
-        Assert.Equal(new(TimeVerdict.Future, EarlierMs: _replica.NowMs), _replica.RevisionAt(_replica.NowMs + 1));
-        Assert.Equal(new(TimeVerdict.Span, 0, Start + 1200, Start + 2000), _replica.TimeOf(first));
-        Assert.Equal(new(TimeVerdict.Span, 0, Start + 2001, Start + 2001), _replica.TimeOf(third));
+        Assert.Equal(new(TimeResultKind.Inexact, 0, Start + 1199, Start + 2000), _replica.RevisionAt(Start + 1500));
+        Assert.Equal(new(TimeResultKind.NoDate, LaterMs: Start), _replica.RevisionAt(Start - 1));
+        Assert.Equal(new(TimeResultKind.Future, EarlierMs: _replica.NowMs), _replica.RevisionAt(_replica.NowMs + 1));
+        Assert.Equal(new(TimeResultKind.Span, 0, Start + 1200, Start + 2000), _replica.TimeOf(first));
+        Assert.Equal(new(TimeResultKind.Span, 0, Start + 2001, Start + 2001), _replica.TimeOf(third));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class TimelineTests
         _replica.Wait(20 * Second);
         _replica.RecordDate(Start + Hour);
 
-        Assert.Equal(new(TimeVerdict.Ambiguous, 0, Start + 9999, Start + 20_001), _replica.RevisionAt(Start + (13 * Second)));
+        Assert.Equal(new(TimeResultKind.Ambiguous, 0, Start + 9999, Start + 20_001), _replica.RevisionAt(Start + (13 * Second)));
         Assert.Equal([early, late, late], RevisionsAt(9999, 20_001, 30 * Minute));
     }
 
@@ -65,7 +65,7 @@ public sealed class TimelineTests
         // Only a time that the date skips can no longer be placed, because it has now been stepped over three times.
         long gapMs = _replica.NowMs;
         _replica.RecordDate(gapMs + Minute);
-        Assert.Equal(new(TimeVerdict.NoDate, 0, gapMs, gapMs + Minute), _replica.RevisionAt(gapMs + Second));
+        Assert.Equal(new(TimeResultKind.NoDate, 0, gapMs, gapMs + Minute), _replica.RevisionAt(gapMs + Second));
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class TimelineTests
         foreach ((long unit, long back) in new[] { (Second, Hour), (Minute, Day), (Hour, 30 * Day), (Day, 900 * Day) })
         {
             for (long dateMs = last / unit * unit; dateMs > last - back; dateMs -= 37 * unit)
-                Assert.Equal(new(TimeVerdict.Exact, TrueRevisionAt(dateMs)), _replica.RevisionAt(dateMs));
+                Assert.Equal(new(TimeResultKind.Exact, TrueRevisionAt(dateMs)), _replica.RevisionAt(dateMs));
         }
 
         for (int i = 0; i < changes.Count; i += 101)
@@ -91,7 +91,7 @@ public sealed class TimelineTests
             (long dateMs, long revision) = changes[i];
             TimeResponse span = _replica.TimeOf(revision), found = _replica.RevisionAt(dateMs + 1);
             if (dateMs > last - (900 * Day) || span.EarlierMs != 0) Assert.InRange(dateMs, span.EarlierMs, span.LaterMs);
-            if (found.Verdict == TimeVerdict.Exact) Assert.Equal(revision, found.Revision);
+            if (found.Verdict == TimeResultKind.Exact) Assert.Equal(revision, found.Revision);
             else Assert.Equal(TrueRevisionAt(found.LaterMs), _replica.RevisionAt(found.LaterMs).Revision);
         }
 
@@ -115,7 +115,7 @@ public sealed class TimelineTests
         }
 
         Assert.Equal(_replica.Snapshot().SelectMany(piece => piece.Bytes), restored.Snapshot().SelectMany(piece => piece.Bytes));
-        Assert.Equal(TimeVerdict.Exact, restored.RevisionAt(Start + Minute).Verdict);
+        Assert.Equal(TimeResultKind.Exact, restored.RevisionAt(Start + Minute).Verdict);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class TimelineTests
         _replica.RecordDate(Start + Minute);
         _replica.Put(after: Second);
 
-        Assert.Equal(new(TimeVerdict.Span), _replica.TimeOf(old));
+        Assert.Equal(new(TimeResultKind.Span), _replica.TimeOf(old));
         Assert.Equal([old], RevisionsAt(Minute));
     }
 

@@ -57,7 +57,7 @@ public sealed class RestoredClusterTests
         static void Verify(Backup backup)
         {
             DeterministicRandom random = DeterministicRandom.For(1, 0);
-            BackupFileJudge.Verify(backup, ref random);
+            BackupFileChecker.Verify(backup, ref random);
         }
 
         Verify(Backup);
@@ -70,10 +70,10 @@ public sealed class RestoredClusterTests
     public void A_damaged_backup_neither_verifies_nor_is_restored()
     {
         DeterministicRandom random = DeterministicRandom.For(1, 0);
-        SnapshotId id = BackupFileJudge.Verify(Backup, ref random);
-        BackupFileJudge.JudgeDamaged(Backup, CreateStore, ref random);
-        Red("BAK", "verifies with damage", () => BackupFileJudge.JudgeUnverified(Backup, "with damage", ref random));
-        Red("BAK", "is restored with damage", () => BackupFileJudge.JudgeUnrestored(Backup, "with damage", id, CreateStore()));
+        SnapshotId id = BackupFileChecker.Verify(Backup, ref random);
+        BackupFileChecker.JudgeDamaged(Backup, CreateStore, ref random);
+        Red("BAK", "verifies with damage", () => BackupFileChecker.JudgeUnverified(Backup, "with damage", ref random));
+        Red("BAK", "is restored with damage", () => BackupFileChecker.JudgeUnrestored(Backup, "with damage", id, CreateStore()));
     }
 
     [Fact]
@@ -82,15 +82,15 @@ public sealed class RestoredClusterTests
         using var disk = new SimulatedDisk();
         using IDiskFile file = disk.Create("restored.snap");
         file.Write(0, Backup.Bytes);
-        BackupFileJudge.JudgeInterrupted(Backup, disk);
+        BackupFileChecker.JudgeInterrupted(Backup, disk);
         file.Write(0, new byte[8]);
-        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileJudge.JudgeInterrupted(Backup, disk));
+        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileChecker.JudgeInterrupted(Backup, disk));
     }
 
     [Fact]
     public void What_another_checker_finds_in_a_restored_cluster_is_said_of_the_backup()
     {
-        RestoreJudge judge = _stage.World.Restores;
+        RestoreChecker judge = _stage.World.Restores;
         Entry last = Backup.Entries[^1];
         var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);
         Backup wrong = Backup with { Entries = [.. Backup.Entries.SkipLast(1), other] };

@@ -38,7 +38,7 @@ public sealed class AccessCheckerTests
         Red("AUTH", "is from root; the model says user", () => CallerChecker.Judge(context with { Caller = "root" }, allowed));
 
         var denial = new ArrayBufferWriter<byte>();
-        AccessVerdict.Denied.ToReply(context.Index).Write(denial);
+        AccessCheckResult.Denied.ToReply(context.Index).Write(denial);
         Red("AUTH", "the model says Denied", () => CallerChecker.Judge(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
     }
 

@@ -18,7 +18,7 @@ public sealed class ArchiveCheckerTests
 
     private ArchiveChecker Checker => _stage.World.Archive!.Checker;
 
-    private ArchiveJudge Judge => new(_stage.World, _stage.Plan, _stage.World.Archive!);
+    private ArchiveRestoreChecker Judge => new(_stage.World, _stage.Plan, _stage.World.Archive!);
 
     private ArchiveFile LastRun => Files.Files.Last(file => file.Kind == ArchiveFileKind.Run);
 
@@ -95,7 +95,7 @@ public sealed class ArchiveCheckerTests
         WriteEmpty(ArchiveFile.Full(history, end));
         Files.Copy!.Delete([runs[^2].Name]);
         Checker.OnChanged();
-        Red("ARC", "no node had a reason to drop them", Checker.JudgeHoles);
+        Red("ARC", "no node had a reason to drop them", Checker.CheckHoles);
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class EmptyMemberTests
         static string Find(string lines)
         {
             var stage = new Stage(lines, "forming yes, replace-empty 1s", Led);
-            return EmptyMemberJudge.FindUnreplaced(stage.World, stage.Plan, TimeSpan.FromSeconds(5));
+            return EmptyMemberOutcomeChecker.FindUnreplaced(stage.World, stage.Plan, TimeSpan.FromSeconds(5));
         }
     }
 }

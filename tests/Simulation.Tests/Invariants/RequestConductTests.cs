@@ -89,7 +89,7 @@ public sealed class RequestConductTests
         {
             var random = new DeterministicRandom(1);
             byte[] record = [1, 0, 0, 0, 0, 0, 0, 0, .. BitConverter.GetBytes(2L), .. BitConverter.GetBytes(3L), .. BitConverter.GetBytes(version), (byte)'k'];
-            new EncodingJudge(_stage.Plan, new LogPosition(1, 5)).Judge(SnapshotSection.State, record, ref random);
+            new SnapshotEncodingChecker(_stage.Plan, new LogPosition(1, 5)).Judge(SnapshotSection.State, record, ref random);
         }
 
         Judge(version: 2);

@@ -148,7 +148,7 @@ public sealed class SaveCheckerTests
     public void Deleted_data_that_keeps_its_pages_is_found()
     {
         // Beside larger pages a node keeps more dead bytes than the judge is told.
-        static string Find(Stage stage) => SpaceJudge.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
+        static string Find(Stage stage) => DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
         Assert.Empty(Find(new Stage(Emptied, "pages 128")));
         Red("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
         Red("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));
@@ -158,9 +158,9 @@ public sealed class SaveCheckerTests
     public void A_backlog_that_no_peer_needs_is_found()
     {
         var stage = new Stage(Saved, "pages 128");
-        Assert.Empty(SpaceJudge.FindWaste(stage.World, stage.Plan, Ms(100)));
+        Assert.Empty(DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
         stage[1].Disk.Create(PageName.Scratch("backlog", 7)).Dispose();
-        Red("SPACE", "no peer lacks anything", SpaceJudge.FindWaste(stage.World, stage.Plan, Ms(100)));
+        Red("SPACE", "no peer lacks anything", DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
     }
 
     /// <summary>Loses the pending directory operations, without telling the node's checkers.</summary>

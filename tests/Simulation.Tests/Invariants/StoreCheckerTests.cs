@@ -100,10 +100,10 @@ public sealed class StoreCheckerTests
     [Fact]
     public void History_returns_within_its_bounds()
     {
-        Assert.Empty(StoreJudge.FindUntended(_stage.World, _stage.Plan, Ms(100)));
+        Assert.Empty(StoreMaintenanceChecker.FindUntended(_stage.World, _stage.Plan, Ms(100)));
 
         // The nodes were started with wider bounds than these.
         NodeOptions narrow = _stage.Plan.Node with { Store = new StoreBounds { HistoryRevisionsMax = 1 } };
-        Red("LIVE", "history keeps 2 revisions", StoreJudge.FindUntended(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
+        Red("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUntended(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
     }
 }

@@ -49,8 +49,8 @@ public sealed class OutageTests
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(OutsideOutage.Draw(plan, chance: 1).From + Ms(500));
-        Red("LIVE", "do not work their backlog off", BacklogJudge.FindBacklog(world, Ms(100)));
+        Red("LIVE", "do not work their backlog off", BacklogDrainChecker.FindBacklog(world, Ms(100)));
         world.Settle();
-        Assert.Equal("", BacklogJudge.FindBacklog(world, Ms(100)));
+        Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));
     }
 }

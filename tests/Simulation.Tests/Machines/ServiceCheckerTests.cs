@@ -182,7 +182,7 @@ public sealed class ServiceCheckerTests
         reader.OnPage(PageOf(3), _history);
     }
 
-    /// <summary>The books have what no node has, so the <see cref="ServiceJudge"/> waits in vain.</summary>
+    /// <summary>The books have what no node has, so the <see cref="ServiceLivenessChecker"/> waits in vain.</summary>
     [Theory]
     [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
     [InlineData("""Ask:{"Matter":{"Key":"c","Token":1},"HasDeadline":false}""", "a call does not end")]
@@ -193,11 +193,11 @@ public sealed class ServiceCheckerTests
         world.Begin();
         world.RunUntil(Ms(1_000));
         MachineBooks books = world.Machine!;
-        Assert.Equal("", ServiceJudge.FindUndone(world, Ms(100)));
+        Assert.Equal("", ServiceLivenessChecker.FindUndone(world, Ms(100)));
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(OwnMachine.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
             books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
-        Red("LIVE", reason, ServiceJudge.FindUndone(world, Ms(100)));
+        Red("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));
     }
 
     [Fact]
@@ -230,9 +230,9 @@ public sealed class ServiceCheckerTests
         var checker = new CallTimeChecker(service, TermStartIndex: 5);
         var call = new PendingCall(new CallId("c", index, 0), default, nameof(Question), []);
 
-        service.JudgedTime = Ms(limitMs);
+        service.LastDeadlineCheckTime = Ms(limitMs);
         checker.OnAttempt(call);
-        service.JudgedTime = Ms(limitMs + 2);
+        service.LastDeadlineCheckTime = Ms(limitMs + 2);
         Red("OWN", "although it had to end", () => checker.OnAttempt(call));
     }
 

@@ -173,7 +173,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
 
     private void StartAndEnd(ref DeterministicRandom random)
     {
-        _past = new StartJudge(node, Truth(), _past).Harm;
+        _past = new StartupChecker(node, Truth(), _past).Harm;
         EndEarly(ref random);
     }
 
@@ -196,7 +196,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     private NodeRecovery? Start(bool hasStrays)
     {
         DiskTruth before = Truth();
-        var judge = new StartJudge(node, before, _past);
+        var judge = new StartupChecker(node, before, _past);
         _story.Add("a start");
         if (hasStrays) StrayFiles.Put(disk);
         NodeRecovery found;
@@ -224,7 +224,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         return found;
     }
 
-    private void JudgeClaim(NodeRecovery found, StartJudge judge, IReadOnlyList<LogPosition> settled)
+    private void JudgeClaim(NodeRecovery found, StartupChecker judge, IReadOnlyList<LogPosition> settled)
     {
         LogRecovery report = found.Storage;
         bool mayClaim = judge.MayClaimDamage(settled) || judge.Harm.HasFlag(PastHarm.Doubt);

@@ -12,7 +12,7 @@ public sealed class FailureReportTests
     public void A_failure_shows_its_features_its_last_events_its_stack_and_how_to_shrink_it()
     {
         RunPlan plan = PlainPlan.Create() with { Seed = 7, Pages = new PagePlan(256, 0, 0) };
-        RunResult failure = Simulator.Judge(new SimulatedWorld(plan, null), plan, Crash);
+        RunResult failure = Simulator.RunAndCheck(new SimulatedWorld(plan, null), plan, Crash);
         using var output = new StringWriter();
         FailureReport.Write(output, plan, failure);
 

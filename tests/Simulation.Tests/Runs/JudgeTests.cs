@@ -21,7 +21,7 @@ public sealed class JudgeTests
     public void A_request_or_a_fault_that_costs_too_much_is_found(string hindrance, string? excess)
     {
         var stage = new Stage(hindrance);
-        string? found = new PriceJudge(stage.World, stage.Plan, Patience).FindExcess();
+        string? found = new CostBoundChecker(stage.World, stage.Plan, Patience).FindExcess();
         if (excess is null) Assert.Null(found);
         else Assert.Contains(excess, found, StringComparison.Ordinal);
     }
@@ -45,15 +45,15 @@ public sealed class JudgeTests
     [Fact]
     public void A_state_that_is_not_compared_is_found()
     {
-        Assert.Empty(ComparisonJudge.FindUncompared(new Stage().World, Patience));
-        Red("DIG", "n3 has applied 2", ComparisonJudge.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, Patience));
+        Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, Patience));
+        Red("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, Patience));
     }
 
     [Fact]
     public void A_snapshot_that_is_overdue_and_entries_that_one_covers_are_found()
     {
         var stage = new Stage("propose n1 x4; wait 9ms; snapshot n1; wait 50ms");
-        string Find(int entriesMax, int retained) => LeftoverJudge.FindLeftovers(
+        string Find(int entriesMax, int retained) => LeftoverChecker.FindLeftovers(
             stage.World, stage.Plan with { Node = stage.Plan.Node with { Snapshots = new() { EntriesMax = entriesMax, RetainedEntries = retained } } });
         Assert.Empty(Find(entriesMax: 6, retained: 5));
         Red("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
@@ -68,11 +68,11 @@ public sealed class JudgeTests
         // Each save writes one small page. The last one merges them all, including its own, which no checkpoint ever names.
         IEnumerable<string> saves = Enumerable.Range(1, 18).Select(key => $"wait 100ms; c0 put k{key} {key} length 100; until c0 ok; snapshot n1");
         var stage = new Stage($"wait 50ms; upgrade n1; {string.Join("; ", saves)}", "pages 4096");
-        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + Patience, () => LeftoverJudge.FindLeftovers(stage.World, stage.Plan).Length > 0));
-        Red("LEFT", "n1 keeps page", LeftoverJudge.FindLeftovers(stage.World, stage.Plan));
+        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + Patience, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
+        Red("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
         if (hasStrayPage) stage[1].Disk.Create(PageName.Of(99)).Dispose();
 
-        string found = LeftoverJudge.FindLeftoversAfterSaves(stage.World, stage.Plan, Patience);
+        string found = LeftoverChecker.FindLeftoversAfterSaves(stage.World, stage.Plan, Patience);
 
         if (hasStrayPage) Red("LEFT", "n1 keeps page 99", found);
         else Assert.Empty(found);
@@ -81,7 +81,7 @@ public sealed class JudgeTests
     [Fact]
     public void Members_that_cannot_be_changed_are_found()
     {
-        static string Find(Stage stage) => MembershipJudge.FindRejectedChange(stage.World, stage.Plan);
+        static string Find(Stage stage) => MembershipChangeChecker.FindRejectedChange(stage.World, stage.Plan);
         Assert.Empty(Find(new Stage()));
         Red("LIVE", "n2 is to become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
     }
@@ -90,8 +90,8 @@ public sealed class JudgeTests
     public void A_node_that_cannot_be_replaced_is_found()
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
-        Assert.Empty(ReplacementJudge.FindUnreplaced(new Stage(Wiped).World, Patience));
-        Red("LIVE", "n3 is to be replaced", ReplacementJudge.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
+        Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, Patience));
+        Red("LIVE", "n3 is to be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
     }
 
     [Fact]
@@ -121,8 +121,8 @@ public sealed class JudgeTests
     {
         string lines = $"c0 works x60; until c0 done; {damage}";
         var scrubbing = new Stage(lines, "segment 4096, scrub yes");
-        Assert.Empty(ScrubJudge.FindRot(scrubbing.World, scrubbing.Plan));
-        Assert.Contains(reason, ScrubJudge.FindRot(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);
+        Assert.Empty(ScrubChecker.FindRot(scrubbing.World, scrubbing.Plan));
+        Assert.Contains(reason, ScrubChecker.FindRot(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,6 +135,6 @@ public sealed class JudgeTests
 
         sound.World.History.InvokeRead(0, "x", sound.World.Queue.Now);
         sound.World.History.Ok(0, sound.World.Queue.Now, HistoryValue.From("never written"));
-        Red("LIN", "never written", () => Phases.JudgeHistory(sound.World));
+        Red("LIN", "never written", () => Phases.CheckHistory(sound.World));
     }
 }

@@ -54,7 +54,7 @@ public sealed class ConditionTests
         Condition[] failing = [.. Cases.Select(each => ScenarioParser.Read("a", TextOf("", each.Fails)).Statements.OfType<ExpectStatement>().Single().Condition)];
         IEnumerable<Type> kinds = typeof(Condition).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Condition)) && !type.IsAbstract);
         Assert.Empty(kinds.Except(failing.Select(condition => condition.GetType())));
-        Assert.Empty(Enum.GetNames<JudgedNumber>().Except(Cases.SelectMany(each => each.Fails.Split(' ')), StringComparer.OrdinalIgnoreCase));
+        Assert.Empty(Enum.GetNames<CheckedNumber>().Except(Cases.SelectMany(each => each.Fails.Split(' ')), StringComparer.OrdinalIgnoreCase));
     }
 
     private static string TextOf(string lines, string condition) => $"elect n1; wait 50ms; {lines}; expect {condition}".Replace(';', '\n');

@@ -107,7 +107,7 @@ public sealed class DiskWorkTests : IDisposable
         _stage.World.Backups.Take(_stage[1], isOfDirectory: false);
         Backup backup = _stage.World.Backups[0];
         DeterministicRandom random = DeterministicRandom.For(1, 0);
-        SnapshotId id = BackupFileJudge.Verify(backup, ref random);
+        SnapshotId id = BackupFileChecker.Verify(backup, ref random);
         SnapshotResult? Receive(Func<SnapshotRestore> beginRestore)
         {
             using var disk = new SimulatedDisk();

@@ -58,10 +58,10 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
 
     /// <param name="verdict">The reason why access was denied.</param>
     /// <param name="user">The user name that the caller gave, or null if it gave none.</param>
-    public DEngineException ToAccessException(AccessVerdict verdict, string? user)
+    public DEngineException ToAccessException(AccessCheckResult verdict, string? user)
     {
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
-        if (verdict == AccessVerdict.Denied)
+        if (verdict == AccessCheckResult.Denied)
             return new PermissionDeniedException($"Permission denied: the roles of {caller} do not allow {this}. Nothing was done. {Remedy}");
         return new UnauthenticatedException($"Authentication is required for {this}, but " + (user is null
             ? "the request has no valid credentials; its token may have expired."

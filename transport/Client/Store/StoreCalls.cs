@@ -72,7 +72,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         var query = new StoreQuery.RevisionAt(Math.Max(0, time.ToUnixTimeMilliseconds()));
         StoreResponse answer = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
         return answer.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
-            : found.Verdict == TimeVerdict.Exact ? found.Revision
+            : found.Verdict == TimeResultKind.Exact ? found.Revision
             : throw TimeUnavailableException.Of(time, found);
     }
 

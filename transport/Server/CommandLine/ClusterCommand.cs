@@ -38,7 +38,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
     protected abstract int Show(ParseResult parsed, byte[] body);
 
     /// <summary>Returns the exit code for a response with status 200. It is used with --json, where the response itself is printed.</summary>
-    protected virtual int Judge(byte[] body) => ExitCode.Done;
+    protected virtual int ExitCodeOf(byte[] body) => ExitCode.Done;
 
     protected bool IsTimeoutGiven(ParseResult parsed) => _options.GivenTimeout(parsed) is not null;
 
@@ -51,7 +51,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         if (!IsJson(parsed))
             return Show(parsed, body);
         Terminal.Out.WriteLine(Encoding.UTF8.GetString(body).TrimEnd());
-        return Judge(body);
+        return ExitCodeOf(body);
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)

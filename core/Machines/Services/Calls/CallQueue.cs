@@ -194,7 +194,7 @@ internal sealed class CallQueue
     /// Returns whether the entry that gives up a call may already be on its way through the log. A new attempt could then incur a cost, although its response
     /// would arrive too late.
     /// </summary>
-    private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.JudgedTime, DateMs: 0), _service) <= TimeSpan.Zero;
+    private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.LastDeadlineCheckTime, DateMs: 0), _service) <= TimeSpan.Zero;
 
     private bool NeedsAttempt(TriedCall tried) => IsPending(tried) && !IsBeingGivenUp(tried.Call);
 

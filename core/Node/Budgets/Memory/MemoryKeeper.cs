@@ -181,13 +181,13 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
     /// <param name="command">The command of the write.</param>
     /// <param name="isOutgrown">Whether writers have outpaced a snapshot, or a compaction that the disk needs.</param>
     /// <param name="applied">The newest entry that the store has applied.</param>
-    public Verdict Judge(in UnwrappedCommand command, bool isOutgrown, LogPosition applied)
+    public WriteCheckResult Check(in UnwrappedCommand command, bool isOutgrown, LogPosition applied)
     {
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return default;
         CountInherited(engine, applied);
-        Verdict deletions = JudgeDeletions(command, engine);
+        WriteCheckResult deletions = JudgeDeletions(command, engine);
         if (!deletions.IsAccepted) return deletions;
-        Verdict growth = JudgeGrowth(command, engine, isOutgrown);
+        WriteCheckResult growth = JudgeGrowth(command, engine, isOutgrown);
         return growth with { Cost = growth.Cost + deletions.Cost };
     }
 
@@ -195,7 +195,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
     /// Checks the deletions in a command. Deletions have their own budget, so that a full store can be emptied. A deletion that exceeds that budget is
     /// rejected. A deletion that only finds the budget in use waits for a commit or a compaction, which happen automatically.
     /// </summary>
-    private Verdict JudgeDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
+    private WriteCheckResult JudgeDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
     {
         long room = DeletionBytesMax;
         long comingBytes = (ledger.Growth + _inherited.Growth).IndexBytes;
@@ -215,17 +215,17 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
         long pendingBytes = ledger.DeletionBytes + cost.Bytes;
         if (ledger.DeletionBytes > 0 && pendingBytes > room) return Rejection.MemoryInUse;
         if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Rejection.MemoryInUse;
-        return new Verdict(Cost: new WriteCost(DeletionBytes: cost.Bytes));
+        return new WriteCheckResult(Cost: new WriteCost(DeletionBytes: cost.Bytes));
     }
 
-    private Verdict JudgeGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
+    private WriteCheckResult JudgeGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
     {
         // Far from every limit, the command need not be parsed.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + unwrapped.Payload.Length);
         bool isBursting = isOutgrown || ArePutsBursting;
         if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return default;
         ReadOnlySpan<byte> command = unwrapped.Body;
-        var taken = new Verdict(Cost: new WriteCost(StoreGrowth.Gross(command, engine)));
+        var taken = new WriteCheckResult(Cost: new WriteCost(StoreGrowth.Gross(command, engine)));
         if (taken.Cost.Growth == default) return default;
         if (isBursting) return Rejection.MemoryInUse;
         if (FirstWithoutRoom(engine, taken.Cost.Growth).IsNone) return taken;

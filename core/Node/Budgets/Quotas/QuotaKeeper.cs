@@ -36,7 +36,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
     /// Checks a write against the quotas. This is the last check, so a write that it accepts becomes the next entry. It returns no cost, because
     /// <see cref="WritesInFlight"/> reads the log instead.
     /// </summary>
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope || write.IsForNamedMachine || store?.Engine is not { } engine) return default;
         ReadOnlySpan<byte> command = write.Command.Body;

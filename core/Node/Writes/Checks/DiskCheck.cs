@@ -13,7 +13,7 @@ namespace DEngine.Core.Writes;
 internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
 {
     /// <summary>Checks a write against the free space. The command is parsed only when the disk is nearly full, which keeps a normal put cheap.</summary>
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         // A database's command is written three times: to the Raft log, to the database's own log, and to its main file.
         long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesReservedForTruncations() + write.Bytes);

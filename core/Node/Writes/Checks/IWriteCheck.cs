@@ -9,14 +9,14 @@ namespace DEngine.Core.Writes;
 internal interface IWriteCheck
 {
     /// <summary>Checks a write. A write that has to wait is checked again later, starting with the first check.</summary>
-    Verdict Judge(in Write write, TimeSpan now);
+    WriteCheckResult Check(in Write write, TimeSpan now);
 }
 
 /// <summary>The result of a check: reject, wait, or accept the write at a cost. The default value accepts it at no cost.</summary>
-internal readonly record struct Verdict(Rejection? Rejection = null, GateWait Wait = GateWait.None, WriteCost Cost = default)
+internal readonly record struct WriteCheckResult(Rejection? Rejection = null, GateWait Wait = GateWait.None, WriteCost Cost = default)
 {
     public bool IsAccepted => Rejection is null && Wait == GateWait.None;
 
     /// <summary>Converts a rejection to a result. Null accepts the write at no cost.</summary>
-    public static implicit operator Verdict(Rejection? refusal) => new(refusal);
+    public static implicit operator WriteCheckResult(Rejection? refusal) => new(refusal);
 }

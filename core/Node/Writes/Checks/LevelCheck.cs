@@ -10,7 +10,7 @@ namespace DEngine.Core.Writes;
 /// <summary>Keeps a store command that needs a later feature level out of a log that older releases may read.</summary>
 internal sealed class LevelCheck(RaftNode raft, StoreKeeper? store) : IWriteCheck
 {
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         FeatureLevel level = raft.Membership.Level;
         if (level >= FeatureLevel.Fifth || store is null) return default;

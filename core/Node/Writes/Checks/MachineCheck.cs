@@ -12,11 +12,11 @@ namespace DEngine.Core.Writes;
 /// </summary>
 internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, MachineKeeper? machines) : IWriteCheck
 {
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope) return default;
         if ((RejectionByGate(write.Command, now) ?? backlog.RejectionOf(write) ?? RejectionByCode(write)) is not { } refusal)
-            return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Command.Classified.Count));
+            return new WriteCheckResult(Cost: new WriteCost(Machine: write.Machine, Commands: write.Command.Classified.Count));
         return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Classified, machines.Set.Registry, id);
     }
 

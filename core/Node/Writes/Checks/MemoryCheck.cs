@@ -16,12 +16,12 @@ internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveSche
     /// </summary>
     public bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
 
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (write.Command.Kind != EntryKind.Command) return default;
         bool isOutgrown = saves.IsOutgrown(memory.Budget);
         if (isOutgrown && write.Machine is not null) return Rejection.MemoryInUse;
         if (write.IsForNamedMachine) return default;
-        return memory.Judge(write.Command, isOutgrown || IsHistoryInTheWay, applier.Applied);
+        return memory.Check(write.Command, isOutgrown || IsHistoryInTheWay, applier.Applied);
     }
 }

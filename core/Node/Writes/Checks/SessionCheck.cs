@@ -11,7 +11,7 @@ namespace DEngine.Core.Writes;
 /// </summary>
 internal sealed class SessionCheck(RaftNode raft, AccessControl access) : IWriteCheck
 {
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         // Below level 0.3, the nodes' own sessions look like those of an unauthenticated client.
         if (write.Command.Kind != EntryKind.RegisterSession || raft.Membership.Level < FeatureLevel.Third) return default;

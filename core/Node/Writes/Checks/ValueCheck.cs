@@ -22,11 +22,11 @@ internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingConditio
     /// <summary>Whether no entry in this leader's log will change a key.</summary>
     private bool IsStoreSettled => ledger.ProposedCount == 0 && store!.HasCaughtUp(applier.Applied);
 
-    public Verdict Judge(in Write write, TimeSpan now)
+    public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (write.Command.Kind != EntryKind.Command || Gate is not { } gate) return default;
-        GateVerdict verdict = gate.Judge(write.Command.Payload.Span, IsStoreSettled);
-        return new Verdict(verdict.Rejection, verdict.Wait, new WriteCost(Values: verdict.Values));
+        GateResult verdict = gate.Check(write.Command.Payload.Span, IsStoreSettled);
+        return new WriteCheckResult(verdict.Rejection, verdict.Wait, new WriteCost(Values: verdict.Values));
     }
 
     /// <summary>Called when the first queued write has to wait. The values of the writes after it are read along with its own.</summary>

@@ -1,7 +1,7 @@
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>The kind of result in a <see cref="TimeResponse"/>. The values are sent on the wire, and must never change.</summary>
-internal enum TimeVerdict : byte
+internal enum TimeResultKind : byte
 {
     /// <summary>The store had the returned revision at the requested time.</summary>
     Exact = 0,
@@ -29,4 +29,4 @@ internal enum TimeVerdict : byte
 /// <param name="Revision">The revision, if the result is exact.</param>
 /// <param name="EarlierMs">The start of a span. In a rejection, the nearest earlier time that has an exact result.</param>
 /// <param name="LaterMs">The end of a span. In a rejection, the nearest later time that has an exact result.</param>
-internal sealed record TimeResponse(TimeVerdict Verdict, long Revision = 0, long EarlierMs = 0, long LaterMs = 0);
+internal sealed record TimeResponse(TimeResultKind Verdict, long Revision = 0, long EarlierMs = 0, long LaterMs = 0);

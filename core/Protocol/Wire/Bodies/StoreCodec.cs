@@ -137,7 +137,7 @@ internal static class StoreCodec
     private static RangeQuery ReadRange(FieldReader fields) => new(fields.Range(), fields.Options()) { BeforeStep = (int)fields.Number(0, RangeQuery.WholeRevision) };
 
     private static TimeResponse ReadTime(FieldReader fields) =>
-        new((TimeVerdict)fields.Byte((byte)TimeVerdict.Future), fields.Number(min: 0), fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
+        new((TimeResultKind)fields.Byte((byte)TimeResultKind.Future), fields.Number(min: 0), fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
 
     private static KeyEvent ReadEvent(FieldReader fields)
     {

@@ -218,7 +218,7 @@ public sealed class CallQueueTests
         Place(1);
         _test.Advance(Shop.Patience / 2);
         Place(1);
-        Service.JudgedTime = Shop.Patience * 1.25;
+        Service.LastDeadlineCheckTime = Shop.Patience * 1.25;
         Assert.Equal("invoice/2", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
         _test.Advance(Shop.Patience * 0.75);
         Assert.Equal(["0 Unknown", "1 Unknown"], _test.State.Results);

@@ -19,7 +19,7 @@ namespace DEngine.Core.Tests.StateMachine.Access;
 /// <summary>Replicas apply one log with logins on. The user ada has the role guest, which has no permission at first.</summary>
 public sealed class ServiceRightsTests
 {
-    private const string Book = "book", Guest = "guest", Denied = nameof(AccessVerdict.Denied);
+    private const string Book = "book", Guest = "guest", Denied = nameof(AccessCheckResult.Denied);
 
     private readonly List<(Applier Applier, GuestBook Service)> _replicas = [NewReplica(), NewReplica()];
     private readonly CallerMark _ada, _root;
@@ -73,9 +73,9 @@ public sealed class ServiceRightsTests
         Change(new(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.All, Access = KeyAccess.Write });
         var command = new StoreCommand.Transact(Txn.Do(Enumerable.Range(0, 200).Select(key => Txn.Put($"{key}", ""))));
 
-        Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(_ada, command.Encode())));
+        Assert.Equal(AccessCheckResult.Denied, AccessRejection.In(Send(_ada, command.Encode())));
         _level = FeatureLevel.Fifth;
-        Assert.Equal(AccessVerdict.Allowed, AccessRejection.In(Send(_ada, command.Encode())));
+        Assert.Equal(AccessCheckResult.Allowed, AccessRejection.In(Send(_ada, command.Encode())));
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class ServiceRightsTests
     {
         Grant(ServiceAccess.All);
         Change(new(AccessAction.ChangePassword, "ada"));
-        Assert.All([Call(default), Call(_ada)], outcome => Assert.Equal(nameof(AccessVerdict.Unauthenticated), outcome));
+        Assert.All([Call(default), Call(_ada)], outcome => Assert.Equal(nameof(AccessCheckResult.Unauthenticated), outcome));
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class ServiceRightsTests
         foreach (CommandBuffer command in ofNodes.Select(command => command.Encode(NamePrefix.Of(Book))))
         {
             Assert.False(AdasRights.MayRun(command.Span, leases: null));
-            Assert.All([_ada, _root], user => Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(user, command))));
+            Assert.All([_ada, _root], user => Assert.Equal(AccessCheckResult.Denied, AccessRejection.In(Send(user, command))));
             Assert.All([default, CallerMark.Trusted], node => Assert.Equal(ServiceStatus.Ok, ServiceReply.TryRead(Send(node, command))?.Status));
         }
     }
@@ -140,7 +140,7 @@ public sealed class ServiceRightsTests
 
         Assert.True(KeyValueReply.TryRead(Send(_root, grant), out KeyValueReply reply));
         Assert.Equal(KeyValueStatus.Invalid, reply.Status);
-        Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(_ada, grant)));
+        Assert.Equal(AccessCheckResult.Denied, AccessRejection.In(Send(_ada, grant)));
         Assert.Same(before, State);
     }
 

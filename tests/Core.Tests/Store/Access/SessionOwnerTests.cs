@@ -54,9 +54,9 @@ public sealed class SessionOwnerTests
         Send(_owner, 1, Put());
         Change(new(AccessAction.RevokeRole, "owner", "root"));
         Send(_owner, 1, Put());
-        Assert.Equal(AccessVerdict.Allowed, AccessRejection.In(_reply));
+        Assert.Equal(AccessCheckResult.Allowed, AccessRejection.In(_reply));
         Send(_owner, 2, Put());
-        Assert.Equal(AccessVerdict.Denied, AccessRejection.In(_reply));
+        Assert.Equal(AccessCheckResult.Denied, AccessRejection.In(_reply));
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class SessionOwnerTests
         Assert.NotEqual(first, _reply);
         Assert.Equal(ApplyStatus.Duplicate, Send(CallerMark.Trusted, 1, Put()));
         Assert.Equal(ApplyStatus.Applied, Send(CallerMark.Trusted, 2, Put()));
-        Assert.Equal(AccessVerdict.Allowed, AccessRejection.In(_reply));
+        Assert.Equal(AccessCheckResult.Allowed, AccessRejection.In(_reply));
     }
 
     [Fact]

@@ -132,7 +132,7 @@ internal static class Callers
         if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && view.Leader is null)
         {
             logins.Access.Audit.OnAdministration(OriginOf(context), name, path);
-            context.Items[typeof(Administrator)] = new Administrator(Caller.Trusted, path, IsJudgedAgain: false, HasCaughtUp: false);
+            context.Items[typeof(Administrator)] = new Administrator(Caller.Trusted, path, IsAuthorizedAgainByLeader: false, HasCaughtUp: false);
             return Task.CompletedTask;
         }
 

@@ -320,14 +320,14 @@ internal static class RequestReader
     private static void Judge(RequestBody body, RequestLimits limits)
     {
         if (body.Has(RequestFields.Key))
-            JudgeKey(body.Key.Length, limits);
+            ValidateKey(body.Key.Length, limits);
         if (body.Value.Length > limits.ValueBytesMax)
             throw TooLarge($"value has {body.Value.Length} bytes; at most {limits.ValueBytesMax} are allowed (raft.limits.max_value_bytes)");
         if (body.Expected is { } expected && expected.Length > limits.ValueBytesMax)
             throw TooLarge($"expected has {expected.Length} bytes; at most {limits.ValueBytesMax} are allowed (raft.limits.max_value_bytes)");
     }
 
-    public static void JudgeKey(int bytes, RequestLimits limits)
+    public static void ValidateKey(int bytes, RequestLimits limits)
     {
         if (bytes == 0)
             throw Invalid("the key is empty; a key must have at least one byte");

@@ -24,7 +24,7 @@ internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
     {
         QueryText query = new(context.Request.QueryString.Value, "key", "from");
         (byte[] key, long from) = (query.Require("key"), query.FindNumber("from") ?? long.MaxValue);
-        RequestReader.JudgeKey(key.Length, limits);
+        RequestReader.ValidateKey(key.Length, limits);
         return ListAsync(context, store => store.History(key, from), PageJson.Default.ListingVersionRow, key);
     }
 

@@ -93,7 +93,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         QueryText query = new(context.Request.QueryString.Value, "key", "consistency", "encoding", "revision");
         byte[] key = query.Require("key");
         RequestNotes.Of(context)?.Key = key;
-        RequestReader.JudgeKey(key.Length, limits);
+        RequestReader.ValidateKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
         ResponseScope scope = LongResponse.ScopeOf(context, Service, limits);
         (KeyValueEntry? found, UnreadPage? unread) = await ReadKeyAsync(client, key, query, scope, context.RequestAborted).ConfigureAwait(false);

@@ -20,9 +20,9 @@ public sealed class TimeUnavailableException(string message, DateTimeOffset? ear
     {
         string reason = refusal.Verdict switch
         {
-            TimeVerdict.Future => "that time is in the future according to the cluster's clock",
-            TimeVerdict.Ambiguous => "the cluster's clock was set back, and has passed that time more than once",
-            TimeVerdict.Inexact => "that time falls within a group of changes whose individual times are not recorded",
+            TimeResultKind.Future => "that time is in the future according to the cluster's clock",
+            TimeResultKind.Ambiguous => "the cluster's clock was set back, and has passed that time more than once",
+            TimeResultKind.Inexact => "that time falls within a group of changes whose individual times are not recorded",
             _ => refusal.EarlierMs == 0 ? "the cluster has no timestamps that old" : "the cluster's clock has jumped over that time more than once",
         };
         (DateTimeOffset? before, DateTimeOffset? after) = (TimeOrNone(refusal.EarlierMs), TimeOrNone(refusal.LaterMs));

@@ -49,7 +49,7 @@ internal sealed class MemberOrders(
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
-            throw service.Access.Reject(by.Caller, answer.Status == OrderStatus.Denied ? AccessVerdict.Denied : AccessVerdict.Unauthenticated, StoreRequest.OfRoot(by.Operation));
+            throw service.Access.Reject(by.Caller, answer.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated, StoreRequest.OfRoot(by.Operation));
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
             : errorOf?.Invoke(answer.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");

@@ -49,7 +49,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
     /// <summary>Returns the exception that a caller gets for a rejection.</summary>
-    public static DEngineException RejectionOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToAccessException(verdict, caller.ClaimedName);
+    public static DEngineException RejectionOf(Caller caller, AccessCheckResult verdict, in StoreRequest request) => SummaryOf(request).ToAccessException(verdict, caller.ClaimedName);
 
     /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
@@ -76,7 +76,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <summary>
     /// Authorizes a command again after the log has rejected it. This node sent it without a caller, because it did not know that one is required.
     /// </summary>
-    public async Call<CallerMark> DemandAgainAsync(Caller caller, AccessVerdict verdict, StoreRequest request, CancellationToken cancellationToken)
+    public async Call<CallerMark> DemandAgainAsync(Caller caller, AccessCheckResult verdict, StoreRequest request, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         CallerMark mark = MarkOf(Authorize(State, caller, request, hasCaughtUp), caller, request);
@@ -91,9 +91,9 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <summary>Writes a rejection to the audit log.</summary>
     /// <returns>The exception for the caller.</returns>
-    public DEngineException Reject(Caller caller, AccessVerdict verdict, in StoreRequest request) => Reject(caller, new Admission(verdict, default), request);
+    public DEngineException Reject(Caller caller, AccessCheckResult verdict, in StoreRequest request) => Reject(caller, new Admission(verdict, default), request);
 
-    /// <inheritdoc cref="Reject(Caller, AccessVerdict, in StoreRequest)"/>
+    /// <inheritdoc cref="Reject(Caller, AccessCheckResult, in StoreRequest)"/>
     public DEngineException Reject(Caller caller, Admission admission, in StoreRequest request)
     {
         RequestSummary summary = SummaryOf(request);
@@ -119,12 +119,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
     /// the action is allowed.
     /// </summary>
-    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain));
+    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader));
 
     /// <summary>
     /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
     /// </summary>
-    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain)!, by.Caller, default).Mark;
+    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader)!, by.Caller, default).Mark;
 
     /// <summary>Authenticates a user for as long as the returned caller is kept.</summary>
     /// <exception cref="UnauthenticatedException">The name or the password is wrong.</exception>
@@ -164,7 +164,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     private static Admission MarkIfUnconfirmed(Admission admission, Caller caller, bool isCurrent, bool hasUsers)
     {
-        bool asksForLogin = caller.ClaimedName is null || (hasUsers && admission.Verdict == AccessVerdict.Unauthenticated);
+        bool asksForLogin = caller.ClaimedName is null || (hasUsers && admission.Verdict == AccessCheckResult.Unauthenticated);
         return admission with { IsUnconfirmed = !admission.IsAllowed && !isCurrent && !asksForLogin };
     }
 
@@ -205,7 +205,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         Admission admission = MarkIfUnconfirmed(Admission.Of(rights, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;
         DEngineException refusal = Reject(by.Caller, admission, request);
-        if (admission.Verdict != AccessVerdict.Unauthenticated || !isPresumed || by.HasCaughtUp) return refusal;
+        if (admission.Verdict != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return refusal;
         string advice =
             $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "
             + "Nothing was done. If you have neither, stop the node and work on its data directory: `dengine recover --reset-root-password` and "

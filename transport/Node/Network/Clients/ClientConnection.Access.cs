@@ -199,7 +199,7 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>
-    private CommandStatus OnRejectedByLog(AccessVerdict verdict, CommandStatus status)
+    private CommandStatus OnRejectedByLog(AccessCheckResult verdict, CommandStatus status)
     {
         _wasRejectedByLog = true;
         _ = _service.Access.Reject(Caller, verdict, StoreRequest.Command(default));

@@ -184,8 +184,8 @@ internal sealed class PendingQuery<T>(
 
     private DEngineException ErrorOf(ReadStatus status) => status switch
     {
-        ReadStatus.Unauthenticated => AccessGate.RejectionOf(caller, AccessVerdict.Unauthenticated, request),
-        ReadStatus.PermissionDenied => AccessGate.RejectionOf(caller, AccessVerdict.Denied, request),
+        ReadStatus.Unauthenticated => AccessGate.RejectionOf(caller, AccessCheckResult.Unauthenticated, request),
+        ReadStatus.PermissionDenied => AccessGate.RejectionOf(caller, AccessCheckResult.Denied, request),
         _ => service.Errors.Of(status),
     };
 

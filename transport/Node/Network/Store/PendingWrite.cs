@@ -37,7 +37,7 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     public IReplyInterpreter<T>? Interpreter { get; init; }
 
     /// <summary>Whether the command needs a permission. Commands that only the embedding application can send to its state machines need none.</summary>
-    public bool IsJudged => Machine is null || IsRemoteCall;
+    public bool RequiresAuthorization => Machine is null || IsRemoteCall;
 }
 
 /// <summary>A command in the node's own session, from its admission to its response.</summary>
@@ -92,7 +92,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
         _rejection = RejectionCodec.Read(outcome, reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
-        if (form.IsJudged) _ = KeyValueReply.TryRead(reply, out _simple);
+        if (form.RequiresAuthorization) _ = KeyValueReply.TryRead(reply, out _simple);
         if (form.Machine is null) Span?.SetReply(reply);
         _replied = outcome == OperationOutcome.Applied ? RequestOutcomes.OfReply(reply) : RequestOutcome.InvalidRequest;
         if (IndexToAwait(reply) is > 0 and var index) service.Unapplied.Add(this, index);
@@ -115,7 +115,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(refusal: null) : service.Errors.NotApplied());
-        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
+        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Finish(error: null);
         else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
     }
@@ -206,7 +206,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         return error;
     }
 
-    private async Call<bool> RepeatAsync(AccessVerdict verdict)
+    private async Call<bool> RepeatAsync(AccessCheckResult verdict)
     {
         try
         {

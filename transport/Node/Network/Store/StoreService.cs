@@ -95,7 +95,7 @@ internal sealed class StoreService
 
     /// <summary>Executes a command through the node's own session. While authentication is enabled, the command is prefixed with its caller.</summary>
     public Call<T> ExecuteAsync<T>(in RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
-        Access.IsEnabled && form.IsJudged
+        Access.IsEnabled && form.RequiresAuthorization
             ? AdmitAndExecuteAsync(context, command, form, cancellationToken)
             : new PendingWrite<T>(this, context, command, form, cancellationToken).Submit();
 
@@ -103,7 +103,7 @@ internal sealed class StoreService
     /// Handles a command that was denied when it was applied. If the command had no caller, because this node did not know that authentication is enabled, it
     /// is submitted again with its caller.
     /// </summary>
-    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessVerdict verdict, ReplyForm<T> form, CancellationToken cancellationToken)
+    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessCheckResult verdict, ReplyForm<T> form, CancellationToken cancellationToken)
     {
         if (CallerMark.IsIn(command.Span)) throw Access.Reject(context.Caller, verdict, RequestOf(command));
         if (context.Caller == Caller.Trusted) return await Submit(context, CallerMark.Trusted, command, form, cancellationToken).ConfigureAwait(false);
@@ -281,9 +281,9 @@ internal sealed class StoreService
         return admission.IsAllowed;
     }
 
-    private ReadStatus Reject(IPendingRead read, AccessVerdict verdict)
+    private ReadStatus Reject(IPendingRead read, AccessCheckResult verdict)
     {
         _ = Access.Reject(read.Caller, verdict, read.Request);
-        return verdict == AccessVerdict.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
+        return verdict == AccessCheckResult.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
     }
 }

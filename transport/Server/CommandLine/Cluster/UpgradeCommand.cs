@@ -19,7 +19,7 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
         return WhyHeldBack(answer) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => WhyHeldBack(Read(body)) is null ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => WhyHeldBack(Read(body)) is null ? ExitCode.Done : ExitCode.No;
 
     private static UpgradeResponseBody Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeResponseBody)!;
 

@@ -48,7 +48,7 @@ internal sealed class RetryFailedCommand(Terminal terminal)
             + $"A fix in a new version of the service takes effect only after `dengine machine raise {parsed.GetValue(Name)}`"),
     };
 
-    protected override int Judge(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
 }
 
 /// <summary>Implements <c>machine drop</c>.</summary>
@@ -60,5 +60,5 @@ internal sealed class DropFailedCommand(Terminal terminal)
             ? Say($"{parsed.GetValue(Name)} dropped {dropped} of its failed timers and call results")
             : FailForNone(parsed);
 
-    protected override int Judge(byte[] body) => AnswerOf(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => AnswerOf(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;
 }

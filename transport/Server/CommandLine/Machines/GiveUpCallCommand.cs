@@ -23,5 +23,5 @@ internal sealed class GiveUpCallCommand(Terminal terminal) : MachineOrderCommand
                 + "for those, use `dengine machine retry` or `dengine machine drop`");
     }
 
-    protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
 }

@@ -97,10 +97,10 @@ internal static class MachineCommand
                 Terminal.Out.WriteLine("this node has no state machines other than the key-value store");
             foreach (MachineResponseBody machine in machines)
                 MachineCommand.Print(Terminal.Out, machine);
-            return Judge(body);
+            return ExitCodeOf(body);
         }
 
-        protected override int Judge(byte[] body) => Read(body).Any(machine => machine.HasProblem) ? ExitCode.No : ExitCode.Done;
+        protected override int ExitCodeOf(byte[] body) => Read(body).Any(machine => machine.HasProblem) ? ExitCode.No : ExitCode.Done;
     }
 
     private sealed class Raise(Terminal terminal) : MachineOrderCommand(terminal, "/machines/raise", isLengthy: true)
@@ -145,11 +145,11 @@ internal static class MachineCommand
         protected override int Show(ParseResult parsed, byte[] body)
         {
             // After a halt, the state or schema may still be at the previous version.
-            if (Judge(body) == ExitCode.Done) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
-            return Judge(body);
+            if (ExitCodeOf(body) == ExitCode.Done) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
+            return ExitCodeOf(body);
         }
 
-        protected override int Judge(byte[] body) => _halt is null && AnswerOf(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
+        protected override int ExitCodeOf(byte[] body) => _halt is null && AnswerOf(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
     }
 
     private sealed class Skip(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip")
@@ -208,6 +208,6 @@ internal static class MachineCommand
             : Terminal.Fail(ExitCode.No,
                 $"{parsed.GetValue(Name)} has no such event handler; `dengine machine show {parsed.GetValue(Name)}` lists its handlers");
 
-        protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
+        protected override int ExitCodeOf(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
     }
 }

@@ -29,10 +29,10 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
         foreach (ResponseFields command in commands) Terminal.Out.WriteLine(LineOf(command));
         if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has not applied any command to this state machine since the node started");
         if (answer.Text("problem") is { } problem) Terminal.Warn(problem);
-        return Judge(body);
+        return ExitCodeOf(body);
     }
 
-    protected override int Judge(byte[] body) => ResponseFields.Parse(body).RawText("problem") is null ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => ResponseFields.Parse(body).RawText("problem") is null ? ExitCode.Done : ExitCode.No;
 
     private static string LineOf(ResponseFields command)
     {

@@ -47,10 +47,10 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
             Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} does not fire timers, run event handlers or make external calls. "
                 + "To resume them, remove handlers.hold and restart the node");
         if (answer.Object("events") is { } events) new ServiceWorkText(Terminal.Out, answer, machine.Name).Print(events);
-        return Judge(body);
+        return ExitCodeOf(body);
     }
 
-    protected override int Judge(byte[] body) => ResponseFields.Parse(body).AsMachine().HasProblem ? ExitCode.No : ExitCode.Done;
+    protected override int ExitCodeOf(byte[] body) => ResponseFields.Parse(body).AsMachine().HasProblem ? ExitCode.No : ExitCode.Done;
 
     private async Task<ClusterReply> PrintStateAsync(ClusterClient cluster, string name, CancellationToken cancellationToken)
     {

@@ -81,11 +81,11 @@ internal static class QuotaCommands
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync("/quota/delete", Body(Subject.Of(parsed)), cancellationToken);
 
-        protected override int Judge(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
+        protected override int ExitCodeOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            if (Judge(body) != ExitCode.Done)
+            if (ExitCodeOf(body) != ExitCode.Done)
                 return Terminal.Fail(ExitCode.No, "there is no such quota; `dengine quota list` shows all quotas");
             Terminal.Out.WriteLine("deleted");
             return ExitCode.Done;

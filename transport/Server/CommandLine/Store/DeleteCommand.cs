@@ -46,7 +46,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         return ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
+    protected override int ExitCodeOf(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
 
     private static Task<ClusterReply> SendAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken) =>
         cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);

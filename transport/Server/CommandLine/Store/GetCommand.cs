@@ -65,7 +65,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         return ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => body.AsSpan().StartsWith("{\"entries\":[]"u8) ? ExitCode.No : ExitCode.Done;
+    protected override int ExitCodeOf(byte[] body) => body.AsSpan().StartsWith("{\"entries\":[]"u8) ? ExitCode.No : ExitCode.Done;
 
     private async Task<ClusterReply> PrintWithTimeAsync(ClusterClient cluster, string get, bool isJson, ChangeTimes times, CancellationToken cancellationToken)
     {
@@ -85,7 +85,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, ChangeTimes? times, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);
-        if (reply.Status != HttpStatusCode.OK || Judge(reply.Body) == ExitCode.No)
+        if (reply.Status != HttpStatusCode.OK || ExitCodeOf(reply.Body) == ExitCode.No)
             return reply;
 
         using PagePrinter printer = new(Terminal, isJson, times);

@@ -42,7 +42,7 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
         return ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => ExitCodeOfCondition(body);
+    protected override int ExitCodeOf(byte[] body) => ExitCodeOfCondition(body);
 
     public static int ExitCodeOfCondition(byte[] body) =>
         JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;

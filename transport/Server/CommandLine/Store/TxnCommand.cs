@@ -47,7 +47,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         return answer.Succeeded ? ExitCode.Done : ExitCode.No;
     }
 
-    protected override int Judge(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
+    protected override int ExitCodeOf(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
 
     /// <summary>Converts the input to UTF-8, because Windows PowerShell and Notepad save text as UTF-16 with a byte order mark.</summary>
     private static byte[] AsUtf8(byte[] text)

@@ -51,10 +51,10 @@ internal static class ConfigurationBinder
     }
 
     /// <summary>Reports every value that is out of range, for options that were set in code.</summary>
-    public static void Judge<T>(IReadOnlyList<ConfigurationField<T>> fields, T target, BindingScope scope)
+    public static void Validate<T>(IReadOnlyList<ConfigurationField<T>> fields, T target, BindingScope scope)
     {
         foreach (ConfigurationField<T> field in fields)
-            field.Judge(target, scope.Field(field.Path));
+            field.Validate(target, scope.Field(field.Path));
     }
 
     /// <summary>Returns the paths of the fields and of the tables that contain them.</summary>

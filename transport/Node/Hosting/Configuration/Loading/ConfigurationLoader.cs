@@ -76,7 +76,7 @@ public static class ConfigurationLoader
         ConfigurationLedger ledger = new(new ConfigurationOrigin(source, null)) { NamesDefaults = false };
         foreach (string unreadable in options.Section?.Unreadable ?? [])
             ledger.Break(unreadable);
-        ConfigurationBinder.Judge(ConfigurationSchema.Fields, options, new BindingScope(ledger, source, hasLines: false, path: ""));
+        ConfigurationBinder.Validate(ConfigurationSchema.Fields, options, new BindingScope(ledger, source, hasLines: false, path: ""));
         string directory = new PathExpansion(Environment.GetEnvironmentVariable)
             .ExpandDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir, options.Cluster.NodeId, ledger);
         DEngineOptions expanded = directory == options.Cluster.DbRootDir ? options : options.WithDbRootDir(directory);

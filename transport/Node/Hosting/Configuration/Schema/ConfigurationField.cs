@@ -39,12 +39,12 @@ internal abstract class ConfigurationField<TTarget>(string path, string option, 
     public abstract void Bind(TTarget target, TomlValue value, BindingScope scope);
 
     /// <summary>
-    /// Reads a value from the application's configuration into the target, or reports why it cannot. The range check may be left to <see cref="Judge"/>.
+    /// Reads a value from the application's configuration into the target, or reports why it cannot. The range check may be left to <see cref="Validate"/>.
     /// </summary>
     public abstract void BindText(TTarget target, string text, BindingScope scope);
 
     /// <summary>Reports what is wrong with a value that was set in code.</summary>
-    public abstract void Judge(TTarget target, BindingScope scope);
+    public abstract void Validate(TTarget target, BindingScope scope);
 }
 
 /// <inheritdoc/>
@@ -80,5 +80,5 @@ internal sealed class ConfigurationField<TTarget, TValue>(
             set(target, read);
     }
 
-    public override void Judge(TTarget target, BindingScope scope) => type.Judge(get(target), scope);
+    public override void Validate(TTarget target, BindingScope scope) => type.Validate(get(target), scope);
 }

@@ -34,7 +34,7 @@ internal abstract class FieldType<T>
         TryRead(TomlReader.ReadValue(text.Trim()) ?? new TomlString(default, text), scope, out result);
 
     /// <summary>Validates a value that was set in code, and reports its errors.</summary>
-    public abstract void Judge(T value, BindingScope scope);
+    public abstract void Validate(T value, BindingScope scope);
 }
 
 /// <summary>The type of a value that has no parts.</summary>
@@ -61,7 +61,7 @@ internal abstract class ScalarType<T> : FieldType<T>
         return false;
     }
 
-    public sealed override void Judge(T value, BindingScope scope)
+    public sealed override void Validate(T value, BindingScope scope)
     {
         if (!IsAllowed(value))
             scope.Report(default, Show(value), Allowed);

@@ -36,9 +36,9 @@ internal sealed class FlushPolicyType : FieldType<FlushPolicy>
         return false;
     }
 
-    public override void Judge(FlushPolicy value, BindingScope scope)
+    public override void Validate(FlushPolicy value, BindingScope scope)
     {
         if (value.Batch is { } batch)
-            ConfigurationBinder.Judge(ConfigurationSchema.BatchFields, batch, scope);
+            ConfigurationBinder.Validate(ConfigurationSchema.BatchFields, batch, scope);
     }
 }

@@ -48,11 +48,11 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
         return true;
     }
 
-    public override void Judge(IReadOnlyList<ClusterMember> value, BindingScope scope)
+    public override void Validate(IReadOnlyList<ClusterMember> value, BindingScope scope)
     {
         if (value.Count is 0 or > MembersMax)
             scope.Report(default, $"{value.Count} members", Allowed);
         for (int i = 0; i < value.Count; i++)
-            ConfigurationBinder.Judge(ConfigurationSchema.MemberFields, value[i], scope.Item(i));
+            ConfigurationBinder.Validate(ConfigurationSchema.MemberFields, value[i], scope.Item(i));
     }
 }

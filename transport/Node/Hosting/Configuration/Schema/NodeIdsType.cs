@@ -24,7 +24,7 @@ internal sealed class NodeIdsType : FieldType<IReadOnlyList<uint>>
     public override bool TryReadText(string text, BindingScope scope, [MaybeNullWhen(false)] out IReadOnlyList<uint> result) =>
         base.TryReadText(text.Length == 0 ? "[]" : text, scope, out result);
 
-    public override void Judge(IReadOnlyList<uint> value, BindingScope scope)
+    public override void Validate(IReadOnlyList<uint> value, BindingScope scope)
     {
         if (value.Count > MembersType.MembersMax || value.Contains(0u)) scope.Report(default, Show(value), Allowed);
     }

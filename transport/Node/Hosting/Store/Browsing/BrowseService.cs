@@ -57,7 +57,7 @@ internal readonly struct BrowseService(StoreService service)
     {
         AccessState state = service.Access.State;
         CallerMark mark = caller.MarkIn(state);
-        UserPermissions rights = state.PermissionsOf(mark) ?? throw service.Access.Reject(caller, AccessVerdict.Unauthenticated, StoreRequest.OfUser(Operation));
+        UserPermissions rights = state.PermissionsOf(mark) ?? throw service.Access.Reject(caller, AccessCheckResult.Unauthenticated, StoreRequest.OfUser(Operation));
         IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
             ? [KeyRange.All]
             : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);

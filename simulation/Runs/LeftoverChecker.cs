@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Runs;
 /// Checks for leaks. After the faults have ended, no healthy node may keep more in memory or on disk than its options allow, or leave data unsynced long after
 /// it should have been synced. A run is too short for leaked data to fill a disk, so this class looks for it explicitly.
 /// </summary>
-internal static class LeftoverJudge
+internal static class LeftoverChecker
 {
     /// <summary>
     /// An idle leader still appends entries, so a save may be running at any instant. A save deletes the pages that it has merged only in its last step, so

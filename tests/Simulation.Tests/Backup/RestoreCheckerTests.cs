@@ -8,12 +8,12 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Tests.Backups;
 
-public sealed class RestoreJudgeTests
+public sealed class RestoreCheckerTests
 {
     private readonly SimulatedWorld _world = new(PlainPlan.Create(), new RunScript());
     private readonly Backup _backup;
 
-    public RestoreJudgeTests()
+    public RestoreCheckerTests()
     {
         _world.Begin();
         _world.RunUntil(TimeSpan.FromSeconds(1));

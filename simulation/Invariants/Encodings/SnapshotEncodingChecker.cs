@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants.Encodings;
 /// </summary>
 /// <param name="plan">The plan of the run.</param>
 /// <param name="last">The last position in the snapshot.</param>
-internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
+internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
 {
     private const int Changes = 6;
     private const int PieceBytesMax = 4096;

@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>Each test has a right history, which must pass, and the same with one thing doctored.</summary>
-public sealed class StoreJudgeTests
+public sealed class StoreMaintenanceCheckerTests
 {
     private const long Lease = 7;
 

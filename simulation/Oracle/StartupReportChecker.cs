@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Oracle;
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="harm">All the damage to the directory since the last completed startup.</param>
 /// <param name="past">The part of that damage that is no longer visible in the directory.</param>
-internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
+internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)
     {

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Runs;
 /// that a majority shares its digest for everything that it has applied. Without this check, a skipped comparison would be noticed only if a state diverged at
 /// just that time.
 /// </summary>
-internal static class ComparisonJudge
+internal static class DigestComparisonChecker
 {
     /// <param name="world">A cluster whose faults have ended.</param>
     /// <param name="bound">The maximum additional time to wait. No time passes if the comparison is already complete.</param>

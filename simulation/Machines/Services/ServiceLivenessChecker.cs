@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// Checks that once the faults have ended, every timer that is due fires (U10), every external call ends (U12), and every event handler gets all its events
 /// (U11).
 /// </summary>
-internal static class ServiceJudge
+internal static class ServiceLivenessChecker
 {
     /// <summary>The number of times that time is skipped. A timer or a call result may cause another, so once is not enough.</summary>
     private const int Turns = 3;
@@ -33,7 +33,7 @@ internal static class ServiceJudge
     {
         if (world.Machine is not { } books) return "";
         books.MayWorkUnasked = true;
-        if (BacklogJudge.FindBacklog(world, patience) is { Length: > 0 } backlog) return backlog;
+        if (BacklogDrainChecker.FindBacklog(world, patience) is { Length: > 0 } backlog) return backlog;
         for (int turn = 0; turn < Turns; turn++)
         {
             if (FindEndlessCall(world, patience) is { Length: > 0 } endless) return endless;
@@ -46,7 +46,7 @@ internal static class ServiceJudge
         // The last parcels cause further parcels in response.
         for (int turn = 0; turn < Turns; turn++)
         {
-            if (BacklogJudge.FindBacklog(world, patience) is { Length: > 0 } rest) return rest;
+            if (BacklogDrainChecker.FindBacklog(world, patience) is { Length: > 0 } rest) return rest;
         }
 
         while (books.Deliveries.FindBehind(books.EventsOf(world.States)) is { } handler)

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Backups;
 /// <summary>
 /// Restores the backups of a run, and checks that each one produces the model's state, that a cluster forms from it, and that no node mixes two histories (Z6).
 /// </summary>
-internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
+internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
 {
     private long _clusters;
 

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Runs;
 /// <summary>
 /// Checks that, after the faults end and if automatic replacement is enabled, each empty member regains its place without any operator action (Z15).
 /// </summary>
-internal static class EmptyMemberJudge
+internal static class EmptyMemberOutcomeChecker
 {
     /// <returns>A failure message if a member stays empty or without its vote, or an empty string otherwise.</returns>
     public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan patience)

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Runs;
 /// <param name="world">A cluster whose faults have ended.</param>
 /// <param name="plan">The plan of the run.</param>
 /// <param name="patience">How long the slowest node may take to catch up.</param>
-internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeSpan patience)
 {
     private const int MissedEntries = 8;
 

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>The state that a node starts with, whether it has lost data with a snapshot, and what it must write to disk first.</summary>
-internal sealed record StartVerdict
+internal sealed record StartupPlan
 {
     public required HardState HardState { get; init; }
 
@@ -31,7 +31,7 @@ internal sealed record StartVerdict
 
     /// <summary>Decides from the facts alone. It reads and changes nothing.</summary>
     /// <exception cref="StorageDamagedException">Entries are missing between the snapshot and the log, and no known corruption explains that.</exception>
-    public static StartVerdict Of(StartFacts facts)
+    public static StartupPlan Of(StartFacts facts)
     {
         LogRecovery found = facts.Log;
         RaftLog log = Join(facts, out bool discardsEntries);
@@ -42,7 +42,7 @@ internal sealed record StartVerdict
         // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
         bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
         string damage = SnapshotDamageOf(facts);
-        return new StartVerdict
+        return new StartupPlan
         {
             HardState = HardStateOf(found.HardState, facts.Snapshot.Last),
             Log = log,

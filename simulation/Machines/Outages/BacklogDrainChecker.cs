@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Machines.Outages;
 /// <summary>
 /// Checks that once the external system is available again, two services clear their backlog without an operator, while timers and callers stay active (U14).
 /// </summary>
-internal static class BacklogJudge
+internal static class BacklogDrainChecker
 {
     /// <summary>Waits until each service has applied the parcels that the other has emitted so far.</summary>
     /// <param name="world">The simulated world, whose faults have ended.</param>

@@ -17,7 +17,7 @@ namespace DEngine.Simulation.Runs;
 /// Checks that deleting data frees its disk space. After the faults have ended, the files of a paged store must shrink automatically to the size that the
 /// manual allows for the model's data and history (K8).
 /// </summary>
-internal static class SpaceJudge
+internal static class DiskSpaceChecker
 {
     /// <summary>The approximate size of a version in a page, in addition to its key and value.</summary>
     private const int VersionBytes = 24;
@@ -77,7 +77,7 @@ internal static class SpaceJudge
     {
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!world.TakesPart(node) || node is not { Node.Raft: { } raft, Pages: not null, HasJudgedState: true }) continue;
+            if (!world.TakesPart(node) || node is not { Node.Raft: { } raft, Pages: not null, MustMatchModel: true }) continue;
             if ((FindScratch(world, node, raft) ?? FindDeadBytes(node, raft, deadBytesMin)) is { } waste) return $"SPACE {node.Id} {waste}";
         }
 

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Backups;
 /// Checks that a backup passes verification, however it is split into pieces for reading. A backup that has a flipped bit, is truncated or has extra bytes must
 /// fail verification, and must not be restored.
 /// </summary>
-internal static class BackupFileJudge
+internal static class BackupFileChecker
 {
     private const int Rounds = 3;
 

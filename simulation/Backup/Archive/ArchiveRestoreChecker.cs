@@ -26,7 +26,7 @@ namespace DEngine.Simulation.Archives;
 /// Checks at the end of a run that the archive is complete, and that every restore point that it lists, or has ever listed, restores to the model's state (B2,
 /// B5).
 /// </summary>
-internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
+internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
 {
     private const int TimesPerSpan = 4;
 
@@ -47,7 +47,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
 
         // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
-        archive.Checker.JudgeHoles();
+        archive.Checker.CheckHoles();
         Within("the last point", JudgeLastPointAsOperator);
         archive.Files.MoveDamagedOut();
         Within("the last point", JudgeLastCommands);

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Runs;
 /// Checks that an operator can change the membership after the faults have ended: a voter is demoted and promoted again, or a learner is promoted and demoted
 /// again. No other check would notice a node that rejects every change.
 /// </summary>
-internal static class MembershipJudge
+internal static class MembershipChangeChecker
 {
     private const int Attempts = 8;
 

@@ -36,7 +36,7 @@ internal enum PastHarm : byte
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="past">The damage since the last completed startup that is no longer visible in the directory.</param>
-internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
+internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm past)
 {
     /// <summary>The damage to carry over to the next startup if this one does not complete.</summary>
     public PastHarm Harm { get; } =
@@ -95,7 +95,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 
         IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
-        new StartReportJudge(node, before, Harm, past).OnStarted(found, after);
+        new StartupReportChecker(node, before, Harm, past).OnStarted(found, after);
     }
 
     /// <summary>Returns the owed entries whose latest record is readable, and that no later record has dropped or replaced.</summary>

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Runs;
 /// Checks that, after the faults have ended, an operator can restore the membership of a node whose disk was wiped. Other nodes are then isolated so that the
 /// node's vote is needed, and a write must still commit. A node that needs no replacement must stay unchanged.
 /// </summary>
-internal static class ReplacementJudge
+internal static class ReplacementOutcomeChecker
 {
     private const int Attempts = 8;
 

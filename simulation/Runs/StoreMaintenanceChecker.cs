@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Runs;
 /// <summary>
 /// Checks that an idle store maintains itself: its leases expire although the leader keeps changing, and its history shrinks to within its bounds.
 /// </summary>
-internal static class StoreJudge
+internal static class StoreMaintenanceChecker
 {
     private const int ReignsMax = 40;
 

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Runs;
 /// Checks that a node with scrubbing enabled finds and removes all corruption without a restart. The check covers every healthy node, after the faults have
 /// ended.
 /// </summary>
-internal static class ScrubJudge
+internal static class ScrubChecker
 {
     /// <returns>A description of the corruption that remains, or an empty string if there is none.</returns>
     public static string FindRot(SimulatedWorld world, RunPlan plan)

@@ -16,7 +16,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>The judges of a start get a real log of a vote and five entries, and accounts of it that are false.</summary>
-public sealed class StartJudgeTests : IDisposable
+public sealed class StartupCheckerTests : IDisposable
 {
     private static readonly NodeId Node = new(1);
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 8192, ZeroAheadBytes = 4096 };
@@ -24,7 +24,7 @@ public sealed class StartJudgeTests : IDisposable
 
     private readonly SimulatedDisk _disk = new();
 
-    public StartJudgeTests()
+    public StartupCheckerTests()
     {
         using var log = new WriteAheadLog(_disk, Options);
         log.Open(_ => { });
@@ -36,7 +36,7 @@ public sealed class StartJudgeTests : IDisposable
 
     private DiskTruth Truth => new(_disk, Options.MendBytesMax);
 
-    private StartJudge Judge => new(Node, Truth, PastHarm.None);
+    private StartupChecker Judge => new(Node, Truth, PastHarm.None);
 
     private DiskPlace Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
 
@@ -57,7 +57,7 @@ public sealed class StartJudgeTests : IDisposable
     public void Damage_excuses_its_own_record_and_no_other_and_does_not_stay()
     {
         Flip(Third, 2);
-        (StartJudge judge, DiskTruth before, NodeRecovery found) = (Judge, Truth, Start());
+        (StartupChecker judge, DiskTruth before, NodeRecovery found) = (Judge, Truth, Start());
         judge.OnStarted(found, Owed, Truth);
         Noticed("entry 1:1", () => judge.OnStarted(found with { Log = new RaftLog() }, Owed, Truth));
         Noticed("entry 1:4", () => judge.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, Owed, Truth));
