@@ -471,7 +471,7 @@ public sealed partial class Node
     /// <summary>Returns whether this node has already applied a command, either in its session or under its idempotency key.</summary>
     /// <param name="payload">The command, preceded by its session header. The header is zero if the command has no session yet.</param>
     /// <param name="user">The user who sends the command.</param>
-    internal bool IsRepeat(ReadOnlySpan<byte> payload, string user) =>
+    internal bool IsRetry(ReadOnlySpan<byte> payload, string user) =>
         SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
         && (_applier.HasApplied(envelope) || Machines?.Remembers(ClassifiedCommand.Of(envelope.Command), user) == true);
 

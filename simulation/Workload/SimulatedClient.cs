@@ -29,7 +29,7 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly Draws _draws;
     private readonly OperationDraw _operations;
     private readonly OperationBook _book;
-    private readonly RepeatedNumbers _repeated;
+    private readonly SequenceNumberReuse _repeated;
     private readonly TimeSpan _patience;
     private readonly TimeSpan _haste;
     private readonly Queue<OperationStep> _waiting = new();
@@ -64,7 +64,7 @@ internal sealed class SimulatedClient : ISessionPort
         _decides = decides;
         Index = index;
         DeterministicRandom random = _draws.Of(Concern.Client, index);
-        _repeated = new RepeatedNumbers(world, plan, index);
+        _repeated = new SequenceNumberReuse(world, plan, index);
         _patience = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
         _haste = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _patience;
         _session = new SessionClient(plan.Node.OwnSession, this, random.NextUInt64());

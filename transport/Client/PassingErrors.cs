@@ -23,5 +23,5 @@ internal static class PassingErrors
     public static bool OfReadFromPresent(Exception error) => OfRead(error) || error is RevisionCompactedException;
 
     /// <summary>Returns whether the error is transient for a write that is safe to apply twice.</summary>
-    public static bool OfRepeatableWrite(Exception error) => OfRead(error) || error is UnknownOutcomeException;
+    public static bool IsTransientForIdempotentWrite(Exception error) => OfRead(error) || error is UnknownOutcomeException;
 }

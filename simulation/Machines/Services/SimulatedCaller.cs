@@ -108,7 +108,7 @@ internal sealed class SimulatedCaller
     {
         if (!_world.Machine!.MayWorkUnasked || _service.IsCongested || queue.IsFull) return false;
         TriedCall[] running = [.. _attempts.Where(attempt => attempt.Queue == queue && !attempt.Tried.IsRejected).Select(static attempt => attempt.Tried)];
-        TriedCall[] retries = Array.FindAll(running, static tried => tried.IsRepeat);
+        TriedCall[] retries = Array.FindAll(running, static tried => tried.IsRetry);
         int retriesMax = Math.Max(1, _concurrency * 3 / 4);
         return running.Length < _concurrency && (retries.Length < retriesMax || (retriesMax > 1 && retries.All(tried => _checker.IsInherited(tried.Call))));
     }

@@ -57,7 +57,7 @@ public sealed class CallBacklogTests
         PendingCall call = MakeCalls(world, first: Backlog, count: 1, hasDeadline: false);
 
         CallQueue queue = ((CallType)LeaderOf(world).OwnReplica!.Code!.Service!.Messages.Find(nameof(Notify))!).Queue!;
-        Assert.True(world.RunUntil(outageEnd, () => queue.Find(call.Id) is { IsRepeat: true, Stage: CallStage.Asking }), "The call is not retried.");
+        Assert.True(world.RunUntil(outageEnd, () => queue.Find(call.Id) is { IsRetry: true, Stage: CallStage.Asking }), "The call is not retried.");
     }
 
     private static (SimulatedWorld World, TimeSpan OutageEnd) BeginOutage(int run)

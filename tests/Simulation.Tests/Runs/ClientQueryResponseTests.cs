@@ -37,7 +37,7 @@ public sealed class ClientQueryResponseTests
     [Fact]
     public void A_number_that_is_used_again_gets_its_first_answer()
     {
-        var repeated = new RepeatedNumbers(World, _stage.Plan, 0);
+        var repeated = new SequenceNumberReuse(World, _stage.Plan, 0);
         var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
         var answer = new Answer { Status = CommandStatus.Applied, Reply = Reply };
         repeated.OnAnswer(again, answer);

@@ -214,7 +214,7 @@ public sealed class KeyLease : IAsyncDisposable
         catch (Exception error)
         {
             // The revocation is also retried after its own timeout and when a disk is full, because others are waiting for the lease's keys to be deleted.
-            bool mayPass = PassingErrors.OfRepeatableWrite(error) || error is OperationCanceledException or StorageFullException;
+            bool mayPass = PassingErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
 
             // A stopped node does not come back, and a retry timer would keep it in memory.
             if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);

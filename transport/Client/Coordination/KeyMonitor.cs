@@ -226,7 +226,7 @@ internal sealed class KeyMonitor
 
     private void OnReadFailed(FollowedKey key, Exception error)
     {
-        bool mayPass = error is OperationCanceledException || (PassingErrors.OfRepeatableWrite(error) && !key.Lease.HasNodeStopped);
+        bool mayPass = error is OperationCanceledException || (PassingErrors.IsTransientForIdempotentWrite(error) && !key.Lease.HasNodeStopped);
         lock (_gate) key.ReadError = error is OperationCanceledException ? null : error;
         if (!mayPass && !key.ToleratesRejections) End(key, error);
     }

@@ -101,7 +101,7 @@ internal sealed class LockContender : IAsyncDisposable
         return new ValueTask(_leaving.Value);
     }
 
-    private bool IsWorthRepeating(DEngineException error) => PassingErrors.OfRepeatableWrite(error) && !_lease.HasNodeStopped;
+    private bool IsWorthRepeating(DEngineException error) => PassingErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
 
     private async Call<bool> ContendAsync(byte[] value, TimeSpan patience, CancellationToken cancellationToken)
     {

@@ -121,7 +121,7 @@ internal sealed class Background
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
-                if (isOver || !(IsOvertaken(error) || (isPatient && PassingErrors.OfRepeatableWrite(error)))) isOver |= _started.TrySetException(error);
+                if (isOver || !(IsOvertaken(error) || (isPatient && PassingErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
                 if (isOver) break;
                 if (PassingErrors.OfReadFromPresent(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
             }

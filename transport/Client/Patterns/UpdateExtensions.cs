@@ -45,7 +45,7 @@ public static class UpdateExtensions
                     key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
                 if (swap.Succeeded) return swap.Revision;
             }
-            catch (DEngineException error) when (isInTurn && PassingErrors.OfRepeatableWrite(error))
+            catch (DEngineException error) when (isInTurn && PassingErrors.IsTransientForIdempotentWrite(error))
             {
                 turn.LetOthersTry();
                 throw;

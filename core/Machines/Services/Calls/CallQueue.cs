@@ -20,8 +20,8 @@ internal sealed class CallQueue
     private readonly int _retrySlots;
     private readonly RetryBackoff _pauses;
     private readonly RejectedOutcomes _rejected;
-    private readonly RepeatLine _own;
-    private readonly RepeatLine _inherited;
+    private readonly RetryQueue _own;
+    private readonly RetryQueue _inherited;
     private Dictionary<CallId, TriedCall> _tried = [];
     private CallId _newest = CallId.First;
     private int _restores;
@@ -42,7 +42,7 @@ internal sealed class CallQueue
         (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
         _retrySlots = Math.Max(1, concurrency - Math.Max(1, concurrency / 4));
         int downFailures = limits.Of(StepLimit.DownFailures, DownFailures);
-        (_rejected, _own, _inherited) = (new RejectedOutcomes(concurrency), new RepeatLine(downFailures), new RepeatLine(downFailures));
+        (_rejected, _own, _inherited) = (new RejectedOutcomes(concurrency), new RetryQueue(downFailures), new RetryQueue(downFailures));
         foreach (TriedCall kept in type.Queue?._rejected.Waiting.Where(IsPending) ?? [])
         {
             _rejected.Add(_tried[kept.Call.Id] = kept);
@@ -65,7 +65,7 @@ internal sealed class CallQueue
     /// <summary>
     /// The time at which <see cref="Next"/> may return a retry, or null if it cannot until an attempt has ended or the service's calls have changed.
     /// </summary>
-    public TimeSpan? RepeatAt
+    public TimeSpan? RetryAt
     {
         get
         {
@@ -110,7 +110,7 @@ internal sealed class CallQueue
         TriedCall? next = _isTurnOfRepeat ? TakeRepeat(now) ?? TakeNew() : TakeNew() ?? TakeRepeat(now);
         if (next is null) return null;
         next.Enter(CallStage.Asking, now);
-        (_isTurnOfRepeat, _running) = (!next.IsRepeat, _running + 1);
+        (_isTurnOfRepeat, _running) = (!next.IsRetry, _running + 1);
         return next;
     }
 
@@ -198,34 +198,34 @@ internal sealed class CallQueue
 
     private bool NeedsAttempt(TriedCall tried) => IsPending(tried) && !IsBeingGivenUp(tried.Call);
 
-    private RepeatLine LineOf(TriedCall tried) => tried.IsInherited ? _inherited : _own;
+    private RetryQueue LineOf(TriedCall tried) => tried.IsInherited ? _inherited : _own;
 
     /// <summary>
     /// Returns when a queue's next retry may start, or null if no slot is free or no call is waiting. Inherited calls leave one of the retry slots free,
     /// because their attempts may hang for longer than another call's longest pause.
     /// </summary>
-    private TimeSpan? RetryAtOf(RepeatLine line)
+    private TimeSpan? RetryAtOf(RetryQueue line)
     {
         int lineSlots = line == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
-        return HasPlace && _own.Running + _inherited.Running < _retrySlots && line.Running < lineSlots ? line.RepeatAt : null;
+        return HasPlace && _own.Running + _inherited.Running < _retrySlots && line.Running < lineSlots ? line.RetryAt : null;
     }
 
     private void FreePlace(TriedCall tried)
     {
         _running--;
-        if (tried.IsRepeat) LineOf(tried).OnSlotFreed();
+        if (tried.IsRetry) LineOf(tried).OnSlotFreed();
         int repeating = _own.Running + _inherited.Running;
         Invariant.Holds(LineOf(tried).Running >= 0 && repeating <= _running, "an attempt frees its place once (U12)", repeating, _running);
     }
 
     private void Repeat(TriedCall tried)
     {
-        tried.IsRepeat = true;
+        tried.IsRetry = true;
         LineOf(tried).Add(tried);
     }
 
     /// <summary>Releases the memory of calls that have expired, even while hung attempts keep the queue from moving.</summary>
-    private void ForgetEnded(RepeatLine line)
+    private void ForgetEnded(RetryQueue line)
     {
         while (line.First is { } first && !NeedsAttempt(first))
         {
@@ -254,7 +254,7 @@ internal sealed class CallQueue
     /// <summary>
     /// Takes the next due retry from a queue, or returns null. It also discards the calls that it encounters which have been given up, or are about to be.
     /// </summary>
-    private TriedCall? TakeRepeat(RepeatLine line, TimeSpan now)
+    private TriedCall? TakeRepeat(RetryQueue line, TimeSpan now)
     {
         if (!(RetryAtOf(line) <= now)) return null;
         while (line.Take(now) is { } tried)

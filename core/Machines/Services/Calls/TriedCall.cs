@@ -37,7 +37,7 @@ internal sealed class TriedCall(PendingCall call)
     public TimeSpan Since { get; private set; }
 
     /// <summary>Whether the call has been attempted before, either by this leader or possibly by an earlier one.</summary>
-    public bool IsRepeat { get; set; }
+    public bool IsRetry { get; set; }
 
     /// <summary>Whether the call was made before this tenure began.</summary>
     public bool IsInherited { get; set; }

@@ -33,10 +33,10 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency: 1);
         Place(1);
         List<double> pauses = [];
-        for (TimeSpan now = TimeSpan.Zero; pauses.Count < 90; now = queue.RepeatAt!.Value)
+        for (TimeSpan now = TimeSpan.Zero; pauses.Count < 90; now = queue.RetryAt!.Value)
         {
             queue.OnFailed(Assert.Single(Drain(queue, now)), "down", now);
-            pauses.Add((queue.RepeatAt!.Value - now).TotalSeconds);
+            pauses.Add((queue.RetryAt!.Value - now).TotalSeconds);
             Assert.Equal(pauses.Count >= 5, queue.FindFailing() is not null);
         }
 

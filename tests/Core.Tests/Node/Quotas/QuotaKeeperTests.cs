@@ -54,7 +54,7 @@ public sealed class QuotaKeeperTests
         Assert.Null(Put("a/1", sequence: 1));
         _leader.Acknowledge();
         Assert.Equal(_leader.Replies[1], _leader.Replies[_token]);
-        Assert.Equal([true, false], new ulong[] { 1, 3 }.Select(sequence => _leader.Node.IsRepeat(PayloadOf("a/1", sequence).Span, "user")));
+        Assert.Equal([true, false], new ulong[] { 1, 3 }.Select(sequence => _leader.Node.IsRetry(PayloadOf("a/1", sequence).Span, "user")));
     }
 
     [Fact]

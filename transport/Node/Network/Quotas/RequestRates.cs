@@ -79,7 +79,7 @@ internal sealed class RequestRates(StoreService service)
         if (!DiskGrowth.IsCausedBy(new UnwrappedCommand(EntryKind.Command, payload)) && !ReadsRange(payload.Span)) return true;
         try
         {
-            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
+            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRetry(payload.Span, refusal.Subject)).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {

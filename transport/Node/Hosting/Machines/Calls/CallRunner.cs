@@ -101,7 +101,7 @@ internal sealed class CallRunner : IHandlerRunner
             TimeSpan now = _clock.Now;
             while (queue.NextOffer(now) is { } refused) Begin(() => RecordAsync(queue, refused, refused.Error, run, giveUp), run);
             while (queue.Next(now) is { } tried) Begin(() => AttemptAsync(queue, tried, run, giveUp), run);
-            (TimeSpan? repeatAt, TimeSpan? offerAt) = (queue.RepeatAt, queue.OfferAt);
+            (TimeSpan? repeatAt, TimeSpan? offerAt) = (queue.RetryAt, queue.OfferAt);
             return (offerAt < repeatAt ? offerAt : repeatAt ?? offerAt) - now;
         }
     }

@@ -7,7 +7,7 @@ namespace DEngine.Core.StateMachine.Services;
 /// the call that is likeliest to succeed.
 /// </summary>
 /// <param name="downFailures">After this many consecutive failures in the group, its external system is considered down.</param>
-internal sealed class RepeatLine(int downFailures)
+internal sealed class RetryQueue(int downFailures)
 {
     /// <summary>While the external system is down, retries start this far apart, however many calls wait.</summary>
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(100);
@@ -35,7 +35,7 @@ internal sealed class RepeatLine(int downFailures)
     public TriedCall? First => _dueByTime.Min ?? _pausing.Min;
 
     /// <summary>When the next retry may start, or null if no call waits.</summary>
-    public TimeSpan? RepeatAt => IsDown && First?.Since < _repeatedAt + ProbePause ? _repeatedAt + ProbePause : First?.Since;
+    public TimeSpan? RetryAt => IsDown && First?.Since < _repeatedAt + ProbePause ? _repeatedAt + ProbePause : First?.Since;
 
     /// <param name="tried">The call to add. Its due time and its failure count must not change while it is in the queue.</param>
     public void Add(TriedCall tried) => _pausing.Add(tried);

@@ -17,7 +17,7 @@ namespace DEngine.Simulation.Workload;
 /// response, either for the same command or for a different one. The same command must not be applied again, a different command must not be applied at all,
 /// and neither may get any reply but its own.
 /// </summary>
-internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int client)
+internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, int client)
 {
     private readonly Draws _draws = new(plan.Seed);
     private long _answered;
