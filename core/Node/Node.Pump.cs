@@ -225,8 +225,8 @@ public sealed partial class Node
         new NodeResources
         {
             IsStorageFull = _freeSpace.IsLogFull,
-            HaveOthersRoom = _fullDisks.HaveOthersRoom,
-            IsRoomShort = _freeSpace.WasLow,
+            OthersHaveFreeSpace = _fullDisks.OthersHaveFreeSpace,
+            IsFreeSpaceLow = _freeSpace.WasLow,
             RetainedLogBytes = _freeSpace.RetainedLogBytes,
             BacklogRule = _freeSpace.BacklogRule,
             IsSaving = _saves.IsSaving,

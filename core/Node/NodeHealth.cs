@@ -22,7 +22,7 @@ internal readonly record struct NodeHealth
     public required bool IsDiskFull { get; init; }
 
     /// <summary>Whether the leader's state does not fit on this node's disk, which blocks a node that is to become a member.</summary>
-    public required bool LacksRoomForState { get; init; }
+    public required bool LacksSpaceForState { get; init; }
 
     /// <summary>Whether the leader is sending this node a snapshot, or entries that it lacks.</summary>
     public required bool IsCatchingUp { get; init; }
@@ -32,7 +32,7 @@ internal readonly record struct NodeHealth
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
         DirectoryStanding.Member => IsDiskFull ? Advice.MakeRoom : Advice.None,
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksRoomForState || (IsCatchingUp && IsDiskFull) => Advice.MakeRoom,
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksSpaceForState || (IsCatchingUp && IsDiskFull) => Advice.MakeRoom,
         DirectoryStanding.Replaced => Advice.Replace,
         DirectoryStanding.OlderImage or DirectoryStanding.Abandoned or DirectoryStanding.OtherCluster => Advice.ResetAndReplace,
         DirectoryStanding.Removed => Advice.Join,

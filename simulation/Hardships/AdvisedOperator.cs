@@ -58,7 +58,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
             case Advice.RestoreMajority:
                 RestoreMajority();
                 break;
-            case Advice.MakeRoom when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksRoomForState:
+            case Advice.MakeRoom when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState:
                 // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
                 node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
                 Note($"enlarged the volume of {node.Id}");
@@ -78,7 +78,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
     /// node.
     /// </summary>
     private bool HasMissedDeletions(SimulatedNode node) =>
-        node is { Health.LacksRoomForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
+        node is { Health.LacksSpaceForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
 
     private void RestoreMajority()
     {

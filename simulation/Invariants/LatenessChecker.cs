@@ -67,7 +67,7 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
         if (service is not { IsRunning: true, Code.Service.IsHeld: false } || _raft.Membership.Level < FeatureLevel.Fourth) return false;
         MachineGate gate = node.Machines!.GateOf(service);
         return node is { DiskPressure: DiskPressure.None, IsOutgrown: false, PendingWriteBytes: 0 }
-            && gate.IsOpen(now) && !gate.Room.HasLongQueue && !gate.Room.HoldsTimers(now);
+            && gate.IsOpen(now) && !gate.Backpressure.HasLongQueue && !gate.Backpressure.HoldsTimers(now);
     }
 
     private void CheckService(ServiceCore service, Func<CallId, bool> hasOutcome, TimeSpan now)

@@ -145,7 +145,7 @@ internal sealed partial class SimulatedWorld
                 node.Hang(hang.Part, Queue.Now + hang.Duration);
                 return true;
             case DiskFullStep full:
-                node.LimitRoom(full.Room);
+                node.LimitFreeSpace(full.Room);
                 Queue.After(full.Duration, new SimulationEvent(EventKind.RoomAgain, Number: node.Position));
                 return true;
             case BitRotStep rot:

@@ -17,7 +17,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     public bool HasSpares => _spares.Count > 0;
 
     /// <summary>Whether so little disk space is left that no segment is kept for reuse.</summary>
-    public bool IsRoomShort => disk.FreeBytes < 4L * options.SegmentBytes;
+    public bool IsDiskSpaceLow => disk.FreeBytes < 4L * options.SegmentBytes;
 
     /// <summary>Returns the numbers of the existing segments, in ascending order.</summary>
     public List<long> List()
@@ -125,7 +125,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         string spare = SegmentName.Old(sequence);
         try
         {
-            if (_spares.Count >= options.RecycledSegmentsMax || IsRoomShort)
+            if (_spares.Count >= options.RecycledSegmentsMax || IsDiskSpaceLow)
             {
                 disk.Delete(name);
                 return;

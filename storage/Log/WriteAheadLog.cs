@@ -282,7 +282,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private bool IsDead(OpenSegment segment, long index)
     {
         long successor = SegmentHeader.Bytes + Math.Min(_options.SegmentBytes, _options.ZeroAheadBytes);
-        return segment.HighestIndex < index && segment.End.Offset > 2 * successor && _files.IsRoomShort && _disk.FreeBytes > 2 * successor;
+        return segment.HighestIndex < index && segment.End.Offset > 2 * successor && _files.IsDiskSpaceLow && _disk.FreeBytes > 2 * successor;
     }
 
     /// <inheritdoc/>
@@ -443,7 +443,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         if (_options.SegmentBytesOnLowDisk == 0 || segment.End.Offset - segment.SpaceCheckedAt < _options.SegmentBytesOnLowDisk) return false;
         segment.SpaceCheckedAt = segment.End.Offset;
-        return _files.IsRoomShort && _disk.FreeBytes > 2L * (SegmentHeader.Bytes + _options.ZeroAheadBytes);
+        return _files.IsDiskSpaceLow && _disk.FreeBytes > 2L * (SegmentHeader.Bytes + _options.ZeroAheadBytes);
     }
 
     private OpenSegment Rotate(OpenSegment segment)

@@ -40,7 +40,7 @@ public sealed class InboxTests(ITestOutputHelper output)
             for (int sent = 0; sent < 2;)
             {
                 if (inbox.TryPost(InboxItem.PeerFrames(new NodeId(1), default, new byte[10], 10)) == PostResult.Accepted) sent++;
-                else ExploredThreads.Await(new ValueTask(inbox.WaitForRoomAsync()));
+                else ExploredThreads.Await(new ValueTask(inbox.WaitForCapacityAsync()));
             }
         }
 

@@ -51,7 +51,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
         {
             for (int i = 0; i < 2; i++)
             {
-                while (!answers.HasRoom) ExploredThreads.Await(answers.WaitForRoomAsync());
+                while (!answers.HasCapacity) ExploredThreads.Await(answers.WaitForCapacityAsync());
                 answers.OnRequest();
                 Assert.Equal(1, ++underWay);
             }
@@ -67,7 +67,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
             }
         }
 
-        return new Trial([Reader, Writer], () => Assert.True(answers.HasRoom));
+        return new Trial([Reader, Writer], () => Assert.True(answers.HasCapacity));
     });
 
     /// <summary>The connection breaks while the one task waits for room, or the other for work: it ends.</summary>
@@ -80,7 +80,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
         answers.OnRequest();
         void Wait()
         {
-            while (!answers.IsClosed) ExploredThreads.Await(isReading ? answers.WaitForRoomAsync() : answers.WaitAsync());
+            while (!answers.IsClosed) ExploredThreads.Await(isReading ? answers.WaitForCapacityAsync() : answers.WaitAsync());
         }
 
         return new Trial([Wait, answers.Close], () => { });

@@ -45,7 +45,7 @@ internal sealed class LeaderHealth(RaftState state, ProgressTracker followers, S
         get
         {
             LocalDisk disk = state.Disk;
-            bool haveOthersSpace = state.CommitIndex > disk.DurableIndex || disk.Resources.HaveOthersRoom;
+            bool haveOthersSpace = state.CommitIndex > disk.DurableIndex || disk.Resources.OthersHaveFreeSpace;
             if (!disk.Resources.IsStorageFull || !haveOthersSpace || state.Now < backoff.NextHandOverForSpaceAt) return false;
             return disk.Tickets.PendingSince is not { } since || state.Now - since >= ElectionTimeout;
         }

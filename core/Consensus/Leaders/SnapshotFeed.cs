@@ -173,5 +173,5 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
         else follower.AwaitSnapshot();
     }
 
-    private void ReportRestart(PeerProgress follower) => state.Report(new TransferRestarted(follower.Id, Resources.IsRoomShort));
+    private void ReportRestart(PeerProgress follower) => state.Report(new TransferRestarted(follower.Id, Resources.IsFreeSpaceLow));
 }

@@ -11,12 +11,12 @@ internal readonly record struct NodeResources
     public bool IsStorageFull { get; init; }
 
     /// <summary>Whether this leader's disk accepts no writes at all, while the voters that have not reported a full disk are a quorum without it.</summary>
-    public bool HaveOthersRoom { get; init; }
+    public bool OthersHaveFreeSpace { get; init; }
 
     /// <summary>Whether free space is low, so that the log keeps nothing that the newest snapshot covers, except <see cref="RetainedLogBytes"/>.</summary>
-    public bool IsRoomShort { get; init; }
+    public bool IsFreeSpaceLow { get; init; }
 
-    /// <summary>The size up to which the log still retains entries for lagging peers while <see cref="IsRoomShort"/> is true.</summary>
+    /// <summary>The size up to which the log still retains entries for lagging peers while <see cref="IsFreeSpaceLow"/> is true.</summary>
     public long RetainedLogBytes { get; init; }
 
     public BacklogRule BacklogRule { get; init; }

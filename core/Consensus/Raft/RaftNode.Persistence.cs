@@ -16,8 +16,8 @@ public sealed partial class RaftNode
     /// <summary>Whether free space is low, so that the log keeps nothing that the newest snapshot covers.</summary>
     public bool IsRoomShort
     {
-        get => Resources.IsRoomShort;
-        set => OnResources(Resources with { IsRoomShort = value }, Now);
+        get => Resources.IsFreeSpaceLow;
+        set => OnResources(Resources with { IsFreeSpaceLow = value }, Now);
     }
 
     /// <summary>The highest index up to which this node's log is durable.</summary>

@@ -30,7 +30,7 @@ public sealed class LogWork
     private readonly Queue<PersistBatch> _waiting = new();
     private readonly LogParts _parts = new();
     private readonly PersistBatch _part = new();
-    private readonly LogRoom _room;
+    private readonly LogFreeSpace _room;
     private TimeSpan _retryAt;
     private TimeSpan _lookAt;
     private long _lastAdded;
@@ -52,7 +52,7 @@ public sealed class LogWork
         options.Validate();
         _storage = storage;
         _options = options;
-        _room = new LogRoom(storage, options);
+        _room = new LogFreeSpace(storage, options);
 
         // Measure now, because the free space is reported as a metric and a follower may write nothing for a long time.
         _room.Measure();

@@ -47,7 +47,7 @@ internal sealed class LogLoop(LogWork work, ILogLoopHost host)
     {
         LogStep step = work.Step(host.Now);
         if (work.IsFull != _isFull) host.OnFullChanged(_isFull = work.IsFull);
-        if (work.FreeBytes != _room) host.OnRoom(_room = work.FreeBytes);
+        if (work.FreeBytes != _room) host.OnFreeSpaceChanged(_room = work.FreeBytes);
         host.OnBuffered(work.BufferedEntries);
         if (step.Synced) host.OnSynced(host.Now - work.SyncBeganAt);
         if (step.Ticket > 0) host.OnDurable(step.Ticket);
@@ -71,7 +71,7 @@ internal interface ILogLoopHost
     void OnFullChanged(bool isFull);
 
     /// <summary>Called when the free space differs from the last reported value.</summary>
-    void OnRoom(long freeBytes);
+    void OnFreeSpaceChanged(long freeBytes);
 
     /// <summary>Called after each step, with the number of entries that are written but not synced.</summary>
     void OnBuffered(int entries);

@@ -114,7 +114,7 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     public void PostChecked(CheckJob job) => _inbox.Post(InboxItem.Action((node, _) => node?.OnChecked(job)));
 
-    public void PostRoom(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
+    public void PostFreeSpace(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
 
     public void PostDiskFull(bool isFull) => _inbox.Post(InboxItem.Action((node, _) =>
     {

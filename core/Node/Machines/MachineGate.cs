@@ -20,7 +20,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     /// <summary>The words of this application's vocabulary that the cluster's version or a member lacks, each with the reason for rejecting it.</summary>
     private readonly Dictionary<string, Rejection> _unknown = new(StringComparer.Ordinal);
-    private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
+    private readonly MachineBackpressure _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
     private TimeSpan? _waitsUntil;
@@ -58,8 +58,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
     public bool IsOpen(TimeSpan now) => (OfHalt(now) ?? OfMembers(now)) is null;
 
-    /// <inheritdoc cref="MachineRoom"/>
-    public MachineRoom Room => _room;
+    /// <inheritdoc cref="MachineBackpressure"/>
+    public MachineBackpressure Backpressure => _room;
 
     /// <summary>Whether a voter may still break the tie between replicas that differ.</summary>
     public bool MayBeDecided => replica.Record.Comparison is { DisputedIndex: > 0 } comparison

@@ -279,7 +279,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Whether a command frees space in its state machine, so that it is accepted even if the disk is full (D7).</summary>
-    public bool MakesRoom(ClassifiedCommand command) =>
+    public bool FreesSpace(ClassifiedCommand command) =>
         set.Find(command.Named) is { Code: { } code } && (command.IsServiceBookkeeping || code.Shrinks(command));
 
     /// <inheritdoc cref="StateMachine.Services.ServiceCore.Remembers"/>
@@ -336,7 +336,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             replica.HaltIfHotReloaded(applied.Index);
             CommitAppliedEntries(replica);
             ReplicaContext care = CareOf(replica);
-            RejectsGrowth |= care.Gate.Room.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
+            RejectsGrowth |= care.Gate.Backpressure.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
             care.Files?.Tick(applied, isFetching: care.Transfer.Progress is not null, now);
             care.Source.Tick(now);
             care.Transfer.Tick(applied.Index, now);
@@ -401,7 +401,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// Returns true if a replica's state is large enough to fill the heap. Commands for a smaller state are never rejected because of memory that the rest of
     /// the application uses.
     /// </summary>
-    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineRoom.LargeStateShare;
+    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineBackpressure.LargeStateShare;
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 

@@ -45,7 +45,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
             service.TermDateOffsetMs = _date.OffsetMs;
             service.TermStartIndex = raft.TermStartIndex;
             service.LastDeadlineCheckTime = time?.Elapsed ?? service.LastDeadlineCheckTime;
-            if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
+            if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Backpressure.HasLongQueue;
         }
 
         if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
@@ -60,7 +60,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
 
             // Timers wait until the handlers are registered, because the handlers would otherwise miss their events.
             if (!isSetUp) Propose(PayloadOf(replica, service.Setup), now);
-            else if (time is { } next && !gate.Room.HasLongQueue) ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Room.HoldsTimers(now)), now);
+            else if (time is { } next && !gate.Backpressure.HasLongQueue) ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Backpressure.HoldsTimers(now)), now);
         }
     }
 

@@ -23,7 +23,7 @@ internal static class ServiceDraw
         if (plan is { IsForming: true, OldNodes: 0, Disk.CapacityBytes: long.MaxValue } && random.Chance(PairShare)) machine = RelayService.Pair;
 
         // A new cluster on the current release accepts calls from the start. Other clusters accept them once an operator has raised the feature level.
-        return RoomDraw.WithRoomFor(plan, StateBytes) with
+        return DiskSpaceGenerator.WithSpaceFor(plan, StateBytes) with
         {
             Machine = machine,
             Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = Math.Max(1, plan.Workload.CounterCount) },

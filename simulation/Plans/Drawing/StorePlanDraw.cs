@@ -26,7 +26,7 @@ internal static class StorePlanDraw
         if (plan.Disk.CapacityBytes != long.MaxValue) bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
         bounds = bounds with { YieldsToBudget = new Draws(plan.Seed).Of(Concern.StorePlan, 4).Chance(0.5) };
         if (!hasTransactions) return plan.Profile.Has(Feature.MemoryBudget) ? WithMemory(With(plan, bounds)) : With(plan, bounds);
-        plan = WithQuotas(RoomDraw.WithRoomFor(plan, StateBytes));
+        plan = WithQuotas(DiskSpaceGenerator.WithSpaceFor(plan, StateBytes));
         if (random.Chance(0.3)) bounds = bounds with { HistoryRevisionsMax = random.Between(1, 40) };
         if (random.Chance(0.3)) bounds = bounds with { HistoryAgeMax = timeout * random.Between(2, 10) };
 

@@ -35,7 +35,7 @@ internal static class Swarm
         plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingDraw.Draw(plan, scale) : ofRegime;
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = PreferenceDraw.Draw(LostVolumeDraw.Draw(plan));
-        plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
+        plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
         plan = ProfileDraw.Prepare(LossRegimes.Draw(CombinedRegimes.Draw(plan)));

@@ -398,7 +398,7 @@ internal sealed partial class SimulatedNode
         log.Sync();
     }
 
-    public void LimitRoom(long room)
+    public void LimitFreeSpace(long room)
     {
         _hasBeenTight = true;
         Disk.CapacityBytes = Math.Min(_plan.Disk.CapacityBytes, Disk.UsedBytes + room);

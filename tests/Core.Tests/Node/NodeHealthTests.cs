@@ -19,7 +19,7 @@ public sealed class NodeHealthTests
             HasDigestMismatch = false,
             IsRecovering = false,
             IsMajorityLost = false,
-            LacksRoomForState = false,
+            LacksSpaceForState = false,
         };
 
         Assert.Equal(Advice.MakeRoom, health.Advice);

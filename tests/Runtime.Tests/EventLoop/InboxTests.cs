@@ -36,7 +36,7 @@ public sealed class InboxTests
         var inbox = new Inbox<RealThreads>(1000, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(500)));
         Assert.Equal(PostResult.Full, inbox.TryPost(Frames(1)));
-        Task room = inbox.WaitForRoomAsync();
+        Task room = inbox.WaitForCapacityAsync();
         Assert.False(room.IsCompleted);
         inbox.Take(_output, TimeSpan.Zero);
         await room.WaitAsync(Patience.Long);
@@ -69,7 +69,7 @@ public sealed class InboxTests
     {
         var inbox = new Inbox<RealThreads>(1, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
-        Task room = inbox.WaitForRoomAsync();
+        Task room = inbox.WaitForCapacityAsync();
         inbox.Close();
         await room.WaitAsync(Patience.Long);
         Assert.Equal(PostResult.Closed, inbox.TryPost(Frames(1)));

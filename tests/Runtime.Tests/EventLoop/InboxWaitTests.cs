@@ -53,11 +53,11 @@ public sealed class InboxWaitTests
     {
         ScriptedThreads.Begin();
         _inbox.TryPost(InboxItem.Operation(new OperationWaiter(), new CommandBuffer(new byte[100]), default));
-        Assert.True(_inbox.WaitForRoomAsync().IsCompleted);
+        Assert.True(_inbox.WaitForCapacityAsync().IsCompleted);
         for (int round = 0; round < 2; round++)
         {
             _inbox.TryPost(Frames(100));
-            Task[] waiting = [_inbox.WaitForRoomAsync(), _inbox.WaitForRoomAsync()];
+            Task[] waiting = [_inbox.WaitForCapacityAsync(), _inbox.WaitForCapacityAsync()];
             Assert.DoesNotContain(waiting, task => task.IsCompleted);
             _inbox.Take(_output, TimeSpan.Zero);
             Assert.All(waiting, task => Assert.True(task.IsCompleted));
@@ -69,10 +69,10 @@ public sealed class InboxWaitTests
     {
         ScriptedThreads.Begin();
         _inbox.TryPost(Frames(100));
-        Task before = _inbox.WaitForRoomAsync();
+        Task before = _inbox.WaitForCapacityAsync();
         _inbox.Close();
         _inbox.Close();
-        Assert.True(before.IsCompleted && _inbox.WaitForRoomAsync().IsCompleted);
+        Assert.True(before.IsCompleted && _inbox.WaitForCapacityAsync().IsCompleted);
     }
 
     [Fact]

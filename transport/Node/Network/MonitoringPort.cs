@@ -49,7 +49,7 @@ public sealed class MonitoringPort : IAsyncDisposable
 
     private async Task TakeAsync(Socket socket)
     {
-        await _served.WaitForRoomAsync().ConfigureAwait(false);
+        await _served.WaitForFreeSlotAsync().ConfigureAwait(false);
         _waiting.Take(socket);
         _ = HandOnAsync(socket);
     }

@@ -36,8 +36,8 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// </summary>
     public bool BlockGrowthPermanently => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
-    /// <inheritdoc cref="NodeResources.HaveOthersRoom"/>
-    public bool HaveOthersRoom { get; private set; }
+    /// <inheritdoc cref="NodeResources.OthersHaveFreeSpace"/>
+    public bool OthersHaveFreeSpace { get; private set; }
 
     /// <summary>The first voter whose disk is full, if there is one. It is meaningful only on a leader.</summary>
     public NodeId FullVoter => Array.Find(raft.Membership.Voters.ToArray(), IsFull);
@@ -72,7 +72,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
         // The leader first waits for the notices of followers whose disks are equally full.
         _unwritableSince = isUnwritable ? _unwritableSince ?? now : null;
-        HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
+        OthersHaveFreeSpace = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
 
         // A node that is being added reports too, although its log does not list it yet. If it cannot store a new term, its leader receives nothing else from
         // it.

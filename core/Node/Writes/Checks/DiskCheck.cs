@@ -38,5 +38,5 @@ internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers,
     }
 
     private bool AddsData(in UnwrappedCommand command) =>
-        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && machines.MakesRoom(command.Classified));
+        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && machines.FreesSpace(command.Classified));
 }

@@ -62,7 +62,7 @@ public sealed class LogWorkTests : IDisposable
     [InlineData(false, 1000)]
     public void Free_room_is_looked_at_after_so_many_bytes_unless_a_snapshot_is_taking_its_share(bool isBesideSnapshot, long expected)
     {
-        var room = new LogRoom(_log, new LogWorkOptions { RoomLookBytes = 100 });
+        var room = new LogFreeSpace(_log, new LogWorkOptions { RoomLookBytes = 100 });
         _log.Room = 5000;
         room.Measure();
         room.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });

@@ -285,7 +285,7 @@ public sealed class NodeSavingTests
         (bool TakesCommand, bool IsFull) OnDisk(long free)
         {
             using var log = new Persistence.RoomyLog { Room = free };
-            var room = new LogRoom(log, new LogWorkOptions());
+            var room = new LogFreeSpace(log, new LogWorkOptions());
             room.OnAdded(node.Batches[^1]);
             return (room.Admits(Persistence.Batches.Only("Command"), 100), room.IsFull);
         }

@@ -59,7 +59,7 @@ internal sealed class CallOwners
     /// <param name="newcomer">The holder of the new call's owner, whose count already includes the new call.</param>
     /// <param name="weight">The weight of the new call.</param>
     /// <param name="beforeOwnStreams">Whether the new call takes priority over the streams of its own owner.</param>
-    public bool TryMakeRoom(Holder newcomer, int weight, bool beforeOwnStreams = false)
+    public bool TryEvictFor(Holder newcomer, int weight, bool beforeOwnStreams = false)
     {
         lock (_gate)
         {
@@ -73,7 +73,7 @@ internal sealed class CallOwners
     }
 
     /// <summary>
-    /// Aborts a stream by the rule of <see cref="TryMakeRoom"/>, considering only owners that have a stream. Returns false if there is no stream.
+    /// Aborts a stream by the rule of <see cref="TryEvictFor"/>, considering only owners that have a stream. Returns false if there is no stream.
     /// </summary>
     public bool TryEvictStream()
     {

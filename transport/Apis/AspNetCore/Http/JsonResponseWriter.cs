@@ -103,7 +103,7 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
         foreach (KeyValueEntry entry in entries)
             await WriteEntryAsync(entry, withValues).ConfigureAwait(false);
         if (StoredPage.Of(scope, unread) is { } stored)
-            await WriteItemsAsync(stored, scope.Room, new EntryJson(wantsBase64) { WithValues = withValues }).ConfigureAwait(false);
+            await WriteItemsAsync(stored, scope.Pool, new EntryJson(wantsBase64) { WithValues = withValues }).ConfigureAwait(false);
         Json.WriteEndArray();
     }
 

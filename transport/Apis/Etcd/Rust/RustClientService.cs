@@ -186,7 +186,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     private async Task SendFromStoreAsync(EtcdCall call, long revision, UnreadEvents events, ServerCallContext context, CancellationToken cancellationToken)
     {
         using ResponseScope scope = new(call.Keys.Service, node.Limits.Room);
-        await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Room, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
+        await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Pool, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
     }
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)

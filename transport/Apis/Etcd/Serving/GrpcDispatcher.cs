@@ -38,7 +38,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private readonly CallOwners _owners = node.Handle.Calls;
 
-    /// <summary>The number of open calls, each weighted by <see cref="CallRoom.WeightOf"/>.</summary>
+    /// <summary>The number of open calls, each weighted by <see cref="Http2CallLimits.WeightOf"/>.</summary>
     private int _calls;
     private long _callsMax;
     private Action<long>? _evictStreams;
@@ -56,7 +56,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
 
         DefaultHttpContext context = new(contextFeatures);
-        Slot slot = new(context, new MemoryShare(node.Limits.MemoryFor, context), contextFeatures.GetRequiredFeature<CallRoom.Share>());
+        Slot slot = new(context, new MemoryShare(node.Limits.MemoryFor, context), contextFeatures.GetRequiredFeature<Http2CallLimits.Share>());
         container?.HostContext = slot;
         return slot;
     }
@@ -70,7 +70,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Notes.Begin(http);
         (context.Method, context.Refusal) = (method?.Counted ?? (IsGrpc(http) ? UnknownMethod : UnroutedHttp), TooManyRequests);
         if (context.Method.GrpcType is not (null or "unary")) node.Handle.Parts?.View.Metrics.Requests.OnStreamOpened(context.Method);
-        context.Weight = CallRoom.WeightOf(http);
+        context.Weight = Http2CallLimits.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
         context.Holder = _owners.Add(OwnerOf(context, isGrpc: method is not null), context.Weight, context.Holder);
@@ -163,7 +163,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Caller caller = CallerOf(call, isGrpc);
         if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
         if (access.IsEnabled && access.OwnerOf(caller).User is null) return false;
-        return _owners.TryMakeRoom(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive) || call.IsFirstKeepAlive || access.IsAdministrator(caller);
+        return _owners.TryEvictFor(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive) || call.IsFirstKeepAlive || access.IsAdministrator(caller);
     }
 
     private async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -229,7 +229,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     }
 
     /// <summary>The state of a call. It is stored with a Kestrel stream object, which is reused for one call after another.</summary>
-    internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory, CallRoom.Share Connection)
+    internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory, Http2CallLimits.Share Connection)
     {
         public int Weight { get; set; }
 

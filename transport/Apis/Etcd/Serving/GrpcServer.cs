@@ -40,7 +40,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         _methods = new GrpcMethods(node, services);
         _windows = new ByteBudget(node.Limits.WindowBytes);
         _wideBytes = (int)Math.Clamp(node.Limits.WindowBytes / WideWindowsMin, NarrowBytes, WideBytesMax);
-        (GrpcDispatcher dispatcher, CallRoom room) = (new GrpcDispatcher(node, _methods), new CallRoom(() => node.Limits.Heap));
+        (GrpcDispatcher dispatcher, Http2CallLimits room) = (new GrpcDispatcher(node, _methods), new Http2CallLimits(() => node.Limits.Heap));
         _wide = new(() => Http2Server.StartAsync(_wideBytes, Around, dispatcher, node.Loggers));
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 

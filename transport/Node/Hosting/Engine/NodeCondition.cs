@@ -122,7 +122,7 @@ internal sealed class NodeCondition(
         IsMajorityLost = metrics.IsMajorityLost,
         KnowsLeader = leader() is not null,
         IsDiskFull = Pressure != DiskPressure.None,
-        LacksRoomForState = Pressure == DiskPressure.NoRoomForState,
+        LacksSpaceForState = Pressure == DiskPressure.NoRoomForState,
         IsCatchingUp = counters.Lag.Stage != LagStage.None,
     };
 
@@ -130,7 +130,7 @@ internal sealed class NodeCondition(
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
-        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => health.LacksRoomForState ? NoRoomForState : OfStanding(health.Standing),
+        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoRoomForState : OfStanding(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.MakeRoom => OfLostValue,

@@ -20,7 +20,7 @@ internal sealed class ResponseScope(StoreService service, ResponseMemoryPool roo
 
     public StoreService Service => service;
 
-    public ResponseMemoryPool Room => room;
+    public ResponseMemoryPool Pool => room;
 
     public bool IsOneFrame => isOneFrame;
 

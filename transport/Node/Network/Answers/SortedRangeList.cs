@@ -14,7 +14,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     /// </summary>
     private const int WindowItemsMin = 1 << 16, WindowShare = 16;
 
-    private readonly ResponseMemoryPool _room = scope.Room;
+    private readonly ResponseMemoryPool _room = scope.Pool;
 
     /// <summary>
     /// The addresses in the current window. The last window is not released explicitly, because the pool reclaims it when it needs the space.

@@ -132,9 +132,9 @@ internal sealed partial class ClientConnection
     /// </summary>
     private async Task TurnAwayAsync(PendingCommand login)
     {
-        while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
         AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.RejectionMessage), RequestOutcome.Overloaded);
-        while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
         await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
         _answers.Close();
     }

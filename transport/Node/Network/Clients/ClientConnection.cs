@@ -100,7 +100,7 @@ internal sealed partial class ClientConnection : IFlushable
     private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
     /// <summary>Whether the reading task must wait before it accepts another request. If memory is short, a client may have fewer reads in progress.</summary>
-    private bool MustWait => (!_answers.HasRoom || IsBusyStranger || !TryHoldReads(0)) && !_answers.IsClosed;
+    private bool MustWait => (!_answers.HasCapacity || IsBusyStranger || !TryHoldReads(0)) && !_answers.IsClosed;
 
     /// <summary>
     /// Serves the connection until the client closes it, or sends something that is not a valid request. In the latter case, the result describes the problem.
@@ -142,7 +142,7 @@ internal sealed partial class ClientConnection : IFlushable
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
-                while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+                while (MustWait) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_answers.IsClosed) return null;
                 if (Login is { IsOnTrial: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
@@ -180,7 +180,7 @@ internal sealed partial class ClientConnection : IFlushable
         if (!isOfStore && kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
         using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
-        while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        while (MustWait) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
         _answers.OnRequest();
         if (!admission.IsAllowed && kind != MessageKind.ClientCommand) _ = _service.Access.Reject(Caller, admission, LongRequest);
         (ReadStatus status, WatchEnd end, RequestOutcome outcome) = admission switch

@@ -44,7 +44,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     }
 
     /// <summary>Whether another request may be accepted. Only the reading task uses it.</summary>
-    public bool HasRoom
+    public bool HasCapacity
     {
         get
         {
@@ -66,7 +66,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     }
 
     /// <summary>Completes when another request may be acceptable, or the exchange is closed. Only the reading task calls it.</summary>
-    public ValueTask WaitForRoomAsync() => _room.WaitAsync();
+    public ValueTask WaitForCapacityAsync() => _room.WaitAsync();
 
     /// <summary>Completes when there may be something to send, or the exchange is closed. Only the writing task calls it.</summary>
     public ValueTask WaitAsync() => _output.WaitAsync();

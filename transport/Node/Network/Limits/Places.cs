@@ -152,14 +152,14 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         {
             if (socket.SafeHandle.IsClosed) return false;
             if (_clock.Now < _waitsFrom) Take(socket);
-            else await WaitForRoomAsync().ConfigureAwait(false);
+            else await WaitForFreeSlotAsync().ConfigureAwait(false);
         }
 
         return before.GiveBack(socket);
     }
 
     /// <summary>Waits briefly while all slots are in use. If none becomes free in that time, further calls do not wait for a while.</summary>
-    public async Task WaitForRoomAsync()
+    public async Task WaitForFreeSlotAsync()
     {
         for (int pauses = 1; Count == max && _clock.Now >= _waitsFrom; pauses++)
         {

@@ -113,7 +113,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
                     return false;
                 case PostResult.Full:
                     _isHeldUp = true;
-                    await loop.WaitForRoomAsync().ConfigureAwait(false);
+                    await loop.WaitForCapacityAsync().ConfigureAwait(false);
                     _isHeldUp = false;
                     break;
                 default:

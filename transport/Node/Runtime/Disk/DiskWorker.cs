@@ -101,7 +101,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
 
     void ILogLoopHost.OnFullChanged(bool isFull) => _onFullChanged(isFull);
 
-    void ILogLoopHost.OnRoom(long freeBytes) => _onRoom?.Invoke(freeBytes);
+    void ILogLoopHost.OnFreeSpaceChanged(long freeBytes) => _onRoom?.Invoke(freeBytes);
 
     void ILogLoopHost.OnBuffered(int entries) => Volatile.Write(ref _buffered, entries);
 

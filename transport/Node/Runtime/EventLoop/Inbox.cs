@@ -69,7 +69,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
     }
 
     /// <summary>Completes when the consumer has taken items or the inbox is closed, or immediately if the inbox is not blocking peers.</summary>
-    public Task WaitForRoomAsync()
+    public Task WaitForCapacityAsync()
     {
         using (_gate.Hold())
         {

@@ -75,7 +75,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         _disk = new DiskWorker<RealThreads>(
             ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
             ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, took => OnSynced?.Invoke(took), OnLogScrubbed,
-            freeBytes => _body!.PostRoom(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
+            freeBytes => _body!.PostFreeSpace(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
             now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => Counters.Lag.Follow(_node!.BeginRestore()), options.Scrub, now),
@@ -225,7 +225,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal Stream Adopt(Stream stream, bool isPeer) => _poller?.Adopt(stream, isPeer) ?? stream;
 
     /// <summary>Completes when the inbox has capacity again.</summary>
-    internal Task WaitForRoomAsync() => _inbox.WaitForRoomAsync();
+    internal Task WaitForCapacityAsync() => _inbox.WaitForCapacityAsync();
 
     /// <summary>Schedules a receiver to be flushed once at the end of this pass. Call it only on the event loop, from within a response callback.</summary>
     internal void FlushAfterPass(IFlushable receiver) => _dirty.Add(receiver);

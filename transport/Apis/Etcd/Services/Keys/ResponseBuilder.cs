@@ -17,7 +17,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     /// <summary>The revision for the header of the transaction's next operation.</summary>
     private long _revision;
 
-    private StreamedResponse Long => _long ??= new StreamedResponse(scope.Room);
+    private StreamedResponse Long => _long ??= new StreamedResponse(scope.Pool);
 
     /// <summary>Converts an entry without copying its bytes, which the store never changes.</summary>
     public static KeyValue KeyValueOf(KeyValueEntry entry) => new()

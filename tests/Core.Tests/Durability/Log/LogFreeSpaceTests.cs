@@ -4,14 +4,14 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Tests.Persistence;
 
 /// <summary>The margin is 200 bytes, the next snapshot needs 1000, and the log is full below 2000.</summary>
-public sealed class LogRoomTests : IDisposable
+public sealed class LogFreeSpaceTests : IDisposable
 {
     private static readonly PersistBatch Command = Batches.Only("Command");
 
     private readonly RoomyLog _log = new();
-    private readonly LogRoom _room;
+    private readonly LogFreeSpace _room;
 
-    public LogRoomTests() => _room = new LogRoom(_log, new LogWorkOptions { RoomMarginBytes = 200, RoomLookBytes = 500 });
+    public LogFreeSpaceTests() => _room = new LogFreeSpace(_log, new LogWorkOptions { RoomMarginBytes = 200, RoomLookBytes = 500 });
 
     [Theory]
     [InlineData("Command", 1400, true)]

@@ -8,7 +8,7 @@ namespace DEngine.Core.Persistence;
 /// Keeps the log's free space above the floors of the latest batch (<see cref="DiskFloors"/>), and queries the device for its free space as rarely as possible.
 /// A command that would go below its floor has to wait (D7). Votes, terms and the leader's own entries never wait for a floor.
 /// </summary>
-internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
+internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
 {
     private long _leavesFree;
     private long _fullBelow;

@@ -12,7 +12,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// Applies backpressure to the producers of one state machine's work: first to its callers, then to its timers and external calls (U14). Commands from handlers
 /// are never held back, because they reduce the backlog.
 /// </summary>
-internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
+internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
     /// <summary>
     /// A state whose size is the heap limit divided by this number can fill the heap: a small number takes 2 bytes as JSON, and about 50 in an immutable

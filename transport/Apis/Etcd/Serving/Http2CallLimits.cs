@@ -14,7 +14,7 @@ namespace DEngine.Etcd.Serving;
 /// connection that has too many such streams, or too many unauthenticated calls, is therefore closed. Thread-safe.
 /// </summary>
 /// <param name="heap">Returns the node's heap accounting, or null while the node is starting.</param>
-internal sealed class CallRoom(Func<HeapAccount?> heap)
+internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
 {
     /// <summary>The calls that every unauthenticated connection may have: a login, and the previous call, which may still be ending.</summary>
     private const int StrangerFreeCalls = 2;
@@ -64,7 +64,7 @@ internal sealed class CallRoom(Func<HeapAccount?> heap)
     };
 
     /// <summary>Counts the calls of one connection.</summary>
-    internal sealed class Share(CallRoom room, ConnectionContext connection)
+    internal sealed class Share(Http2CallLimits room, ConnectionContext connection)
     {
         private readonly ConnectionLogin? _login = connection.Features.Get<ConnectionLogin>();
         private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// Selects the runs in which disks hold only a little more than the live data for the entire run. The log and the snapshots then compete for space, and a node
 /// that runs out must recover by itself. Also selects the size of log writes.
 /// </summary>
-internal static class RoomDraw
+internal static class DiskSpaceGenerator
 {
     private const double Share = 0.1;
 
@@ -51,7 +51,7 @@ internal static class RoomDraw
     }
 
     /// <summary>Enlarges a small disk by the amount that another feature adds to the state, once for each snapshot that the disk must hold.</summary>
-    public static RunPlan WithRoomFor(RunPlan plan, long stateBytes) =>
+    public static RunPlan WithSpaceFor(RunPlan plan, long stateBytes) =>
         plan.Disk.CapacityBytes == long.MaxValue ? plan : plan with { Disk = plan.Disk with { CapacityBytes = plan.Disk.CapacityBytes + (3 * stateBytes) } };
 
     /// <summary>Twice the overhead that a write may need in addition to its own bytes: a header, notes, and zeros that are written ahead of use.</summary>
