@@ -210,8 +210,8 @@ public sealed partial class Node
             Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
         }
 
-        Logins = new LoginKeeper(_raft, _applier);
-        SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
+        Logins = new AuthenticationTracker(_raft, _applier);
+        SharedLogins = new CredentialSharing(_raft, _applier.Access, _sender, ports.Network);
 
         var copies = new ForwardedCopies();
         var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
@@ -350,9 +350,9 @@ public sealed partial class Node
 
     internal AccessControl Access => _applier.Access;
 
-    internal LoginKeeper Logins { get; }
+    internal AuthenticationTracker Logins { get; }
 
-    internal LoginSharing SharedLogins { get; }
+    internal CredentialSharing SharedLogins { get; }
 
     internal MemoryKeeper Memory { get; }
 

@@ -31,7 +31,7 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
     public bool NeedsNewCluster { get; init; }
 
     /// <summary>Whether some of its runs change users and roles, so that its calls may be rejected.</summary>
-    public bool MayRequireLogins { get; init; }
+    public bool MayRequireAuthentication { get; init; }
 
     /// <summary>Whether its code has faults, so that replicas may halt.</summary>
     public bool MayFail { get; init; }

@@ -23,7 +23,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
     /// Whether the run changes users and permissions. That is the case in a quarter of the runs, and in most runs with quotas or the simulator's own service.
     /// Other state machines are excluded, because a rejected command would hide what they are expected to do.
     /// </summary>
-    private readonly bool _changesRights = plan.Machine is null or { MayRequireLogins: true }
+    private readonly bool _changesRights = plan.Machine is null or { MayRequireAuthentication: true }
         && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75);
 
     private WorkloadPlan Load => plan.Workload;

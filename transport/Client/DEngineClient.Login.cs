@@ -32,7 +32,7 @@ public sealed partial class DEngineClient
         {
             _options = changed;
             _loginBackoff.OnAccepted();
-            foreach (Wire wire in _wires.Values) wire.LoginAnew();
+            foreach (Wire wire in _wires.Values) wire.SendCredentials();
         }
     }
 
@@ -115,10 +115,10 @@ public sealed partial class DEngineClient
         /// <summary>Sends the credentials, unless an attempt is pending. A node of an older release neither supports nor needs authentication.</summary>
         public void Login()
         {
-            if (_pendingLogins == 0) LoginAnew();
+            if (_pendingLogins == 0) SendCredentials();
         }
 
-        public void LoginAnew()
+        public void SendCredentials()
         {
             if (Connection is not { } connection) return;
             byte[] credentials = ClientLogin.Encode(client._options.User ?? "", client._options.Password ?? "");

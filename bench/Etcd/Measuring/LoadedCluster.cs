@@ -142,7 +142,7 @@ internal sealed class LoadedCluster : IDisposable
     }
 
     private DEngineClient OpenClient() => Product.Tls is not { } tls ? Callers.OpenClient(_group.Endpoints[0])
-        : _kind.Api == Api.NativeTls ? Login.OpenClient(_group.Endpoints[0], tls) : new(Login.Anonymous(_group.Endpoints[0], tls));
+        : _kind.Api == Api.NativeTls ? BenchCredentials.OpenClient(_group.Endpoints[0], tls) : new(BenchCredentials.Anonymous(_group.Endpoints[0], tls));
 
     private LoadOrder OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[load.IsAtFollower ? 1 : 0], Product.Tls, requests);
 

@@ -21,7 +21,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         {
             Api.Etcd or Api.Grpc or Api.EtcdTls => Grpc([.. connections.Select(_ => OpenChannel(endpoint, tls))]),
             Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))], keys == LoadCase.UsualKeys ? Keys : KeysOf(keys)),
-            Api.NativeTls => Native([.. connections.Select(_ => Login.OpenClient(endpoint, tls!))], Keys),
+            Api.NativeTls => Native([.. connections.Select(_ => BenchCredentials.OpenClient(endpoint, tls!))], Keys),
             Api.Service => Orders([.. connections.Select(_ => OpenClient(endpoint))]),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),

@@ -22,7 +22,7 @@ internal sealed class ServerProduct(Build build) : Product
     public string LogLevel { get; init; } = "error";
 
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
-        Tls is null || !RequiresLogin ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
+        Tls is null || !RequiresLogin ? Task.CompletedTask : BenchCredentials.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
     public override ServerProcess Start(ClusterLayout layout, int node)
     {

@@ -24,7 +24,7 @@ public readonly record struct DirectoryStamp(
     /// <summary>
     /// What the node knows about the cluster's authentication setting. Peers read it only from handshakes, and a change does not require a new handshake.
     /// </summary>
-    internal LoginRule Logins { get; init; }
+    internal AuthRequirement AuthenticationRule { get; init; }
 
     /// <summary>
     /// Whether the node's release can read an <see cref="Messages.Endorsement"/>. Release 0.5.0 has the same feature level, but drops a request that contains

@@ -28,7 +28,7 @@ internal static class RootAccount
     public static bool IsIn(AccessState state) => state.FindUser(AccessFields.Root)?.Has(AccessFields.Root) == true;
 
     /// <summary>Returns true if the rule requires authentication, but it is off in this state and no later entry has turned it off.</summary>
-    public static bool IsMissing(in LoginRule rule, AccessState state, AcceptedLosses losses) =>
+    public static bool IsMissing(in AuthRequirement rule, AccessState state, AcceptedLosses losses) =>
         rule.IsRequired && !state.IsEnabled && (state.Revision <= rule.At.Index || rule.IsDiscardedBy(losses));
 
     public static bool IsPresumed(AccessState state) => state.EnabledAt == long.MaxValue;

@@ -23,11 +23,11 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     /// The authentication rule that each directory remembers. It stands in for the directory's identity file, so that authentication causes no additional disk
     /// operations in a run.
     /// </summary>
-    private readonly Dictionary<NodeIdentity, LoginRule> _remembered = [];
+    private readonly Dictionary<NodeIdentity, AuthRequirement> _remembered = [];
 
     private bool WereLoginsTurnedOff => world.Branches.All.Any(static branch => branch.Access.WasEverDisabled);
 
-    public LoginRule RememberedBy(NodeIdentity directory) => _remembered.GetValueOrDefault(directory);
+    public AuthRequirement RememberedBy(NodeIdentity directory) => _remembered.GetValueOrDefault(directory);
 
     /// <summary>
     /// Submits admin requests after a client's change of users or roles has been acknowledged. The requests change nothing, because they transfer leadership to
@@ -62,7 +62,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         }
 
         if (!isPass || node.Node is not { Raft: var raft } running || (raft.Logins == default && _remembered.Count == 0)) return;
-        LoginRule before = RememberedBy(raft.Identity);
+        AuthRequirement before = RememberedBy(raft.Identity);
         _remembered[raft.Identity] = raft.Logins;
         if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.IsEstranged && !WereLoginsTurnedOff)
             throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");

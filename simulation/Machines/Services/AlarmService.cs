@@ -66,7 +66,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
     {
         IsService = true,
-        MayRequireLogins = true,
+        MayRequireAuthentication = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
         Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => Answer(dice), KnowsKeys: false)),
     };

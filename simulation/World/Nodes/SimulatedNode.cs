@@ -253,7 +253,7 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(life.Incarnation.Starts), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(life.Incarnation.Starts), machine, life.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {

@@ -96,7 +96,7 @@ public static class DirectoryIdentity
 
     /// <summary>Durably stores what the node knows about authentication, for its next startup.</summary>
     /// <exception cref="IOException">The device failed.</exception>
-    internal static void Remember(IDisk disk, LoginRule logins)
+    internal static void Remember(IDisk disk, AuthRequirement logins)
     {
         Found found = Read(disk, FileName, hasLog: true);
         if (found.Record is { } record && record.Logins != logins) Overwrite(disk, record with { Logins = logins }, found.Copy);

@@ -36,10 +36,10 @@ internal readonly record struct IdentityRecord(
     private const int ChecksumOffset = Bytes - sizeof(uint);
     private const int InLogOffset = ChecksumOffset - sizeof(uint);
     private const int ProtectsOffset = InLogOffset - sizeof(uint);
-    private const int LoginsOffset = ProtectsOffset - LoginRule.Bytes;
+    private const int LoginsOffset = ProtectsOffset - AuthRequirement.Bytes;
 
     /// <summary>What the node knows about authentication. An earlier version's record has zeros here, which carry no information.</summary>
-    public LoginRule Logins { get; init; }
+    public AuthRequirement Logins { get; init; }
 
     public void Write(Span<byte> target)
     {
@@ -75,6 +75,6 @@ internal readonly record struct IdentityRecord(
         uint protects = BinaryPrimitives.ReadUInt32LittleEndian(bytes[ProtectsOffset..]);
         var identity = new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[DirectoryOffset..]));
         var logins = new BodyReader(bytes[LoginsOffset..ProtectsOffset]);
-        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects) { Logins = LoginRule.Read(ref logins) };
+        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects) { Logins = AuthRequirement.Read(ref logins) };
     }
 }

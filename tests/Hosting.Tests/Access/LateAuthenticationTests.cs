@@ -60,7 +60,7 @@ public sealed class LateAuthenticationTests
         await cluster.StopNodeAsync(2);
         Caller browser = Caller.From(SecuredCluster.Origin, certificateName: "browser");
 
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.Parts.Logins.Access.DemandLoginAsync(browser, "/ui/state", default));
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.Parts.Authentication.Access.DemandLoginAsync(browser, "/ui/state", default));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class LateAuthenticationTests
         Caller other = Caller.From(SecuredCluster.Origin, certificateName: "operator");
 
         NotReadyException error = await Assert.ThrowsAsync<NotReadyException>(
-            () => cluster.Running.First().Parts.Logins.Access.DemandRootAsync(other, "/accept-loss", isJudgedAgain: false, default));
+            () => cluster.Running.First().Parts.Authentication.Access.DemandRootAsync(other, "/accept-loss", isJudgedAgain: false, default));
 
         Assert.Contains("--reset-root-password", error.Message, StringComparison.Ordinal);
     }
@@ -89,7 +89,7 @@ public sealed class LateAuthenticationTests
 
         await cluster.StartNodeAsync(1);
         EmbeddedEngine late = await cluster.StartNodeAsync(5);
-        await EngineCluster.UntilAsync(() => late.Parts.Logins.Access.IsEnabled);
+        await EngineCluster.UntilAsync(() => late.Parts.Authentication.Access.IsEnabled);
         await Assert.ThrowsAsync<UnauthenticatedException>(() => late.ClientWith(token: null).GetAsync("any", ReadConsistency.Eventual).AsTask());
     }
 
@@ -102,7 +102,7 @@ public sealed class LateAuthenticationTests
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
-            Administrator root = await engine.Parts.Logins.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
+            Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
             await engine.Parts.Losses.OrderAsync(root, new LossOrder([1]), default);
         }
 
@@ -152,7 +152,7 @@ public sealed class LateAuthenticationTests
     }
 
     private static async Task<Administrator> AdmitAsync(EmbeddedEngine engine, string? user) =>
-        await engine.Parts.Logins.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
+        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
 
     private static Task<string> OutcomeAsync(EmbeddedEngine engine, string? user) => SecuredCluster.OutcomeOfAsync(() => AdmitAsync(engine, user));
 }

@@ -99,8 +99,8 @@ public sealed class LoginTests
         await engine.Client.Auth.GrantRoleAsync("service", "narrow");
         Caller service = Caller.From(SecuredCluster.Origin, certificateName: "service");
         await engine.Parts.Store.ClientFor(service).PutAsync("own/k", "v");
-        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Parts.Logins.Access.DemandRootAsync(service, "backup", isJudgedAgain: false, CancellationToken.None));
-        await engine.Parts.Logins.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isJudgedAgain: false, CancellationToken.None);
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Parts.Authentication.Access.DemandRootAsync(service, "backup", isJudgedAgain: false, CancellationToken.None));
+        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isJudgedAgain: false, CancellationToken.None);
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.Parts.Store.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync("service", password: ""));
     }
@@ -128,7 +128,7 @@ public sealed class LoginTests
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Auth.ListUsersAsync());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(null).Auth.GetRoleAsync("narrow"));
-        for (int i = 0; i < 100_000; i++) engine.Parts.Logins.Access.Audit.OnRejection(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
+        for (int i = 0; i < 100_000; i++) engine.Parts.Authentication.Access.Audit.OnRejection(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
         await engine.ClientWith(token).Auth.DisableAsync();
         await cluster.StopNodeAsync(1);
 

@@ -37,7 +37,7 @@ public sealed class PasswordTests
                 Assert.NotNull(await client.Auth.GetUserAsync(user));
             }
 
-            Assert.Equal(0, cluster.Engines[node - 1]!.Parts.Logins.Access.SlowHashes);
+            Assert.Equal(0, cluster.Engines[node - 1]!.Parts.Authentication.Access.SlowHashes);
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class PasswordTests
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.TokenOfAsync("root");
-        Account root = cluster.Any.Parts.Logins.Access.State.FindUser("root")!;
+        Account root = cluster.Any.Parts.Authentication.Access.State.FindUser("root")!;
 
         // Asked directly, so that the order is this one: on their way through an engine, the right password may overtake the guesses.
         var logins = new PasswordLogins(cluster.Any.Parts.Store.Service.Loop);

@@ -44,7 +44,7 @@ internal static class SecuredCluster
     });
 
     public static Task<string> TokenOfAsync(this EmbeddedEngine engine, string user, string? password = null, string origin = Origin) =>
-        engine.Parts.Logins.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
+        engine.Parts.Authentication.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
 
     /// <summary>As HTTP and gRPC get it.</summary>
     public static IKeyValueClient ClientWith(this EmbeddedEngine engine, string? token) => engine.Parts.Store.ClientFor(Caller.From(Origin, token));

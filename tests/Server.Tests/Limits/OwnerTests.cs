@@ -305,7 +305,7 @@ public sealed class OwnerTests : IDisposable
     }
 
     private static Task<string> TokenOfAsync(FaceCluster cluster, string user) =>
-        cluster.Leader.Parts.Logins.IssueTokenAsync(user, SecuredNode.PasswordOf(user), "test", CancellationToken.None);
+        cluster.Leader.Parts.Authentication.IssueTokenAsync(user, SecuredNode.PasswordOf(user), "test", CancellationToken.None);
 
     private static async Task<HttpStatusCode> GetAsync(HttpClient http, Uri address)
     {

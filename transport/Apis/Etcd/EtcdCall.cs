@@ -20,7 +20,7 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     public NodeStore Keys => Parts.Store;
 
-    public NodeLogins Logins => Parts.Logins;
+    public NodeAuthentication Logins => Parts.Authentication;
 
     public MemberOrders Members => Parts.Members;
 

@@ -50,6 +50,6 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     {
         NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, handle.Progress.Reason);
         if (parts.View.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Logins), followsEtcd, mayWatch ? context.Connection.Id : null), this);
+        return new EtcdCall(parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Authentication), followsEtcd, mayWatch ? context.Connection.Id : null), this);
     }
 }

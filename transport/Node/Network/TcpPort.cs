@@ -73,11 +73,11 @@ public sealed partial class TcpPort : IAsyncDisposable
         _options = options;
         HeapAccount? heap = services.Clients?.Loop?.Heap;
         _places = new ConnectionPlaces(
-            options.ConnectionsMax, options.SparePlaces, static socket => ConnectionLogin.Of(socket)?.Owner ?? default,
-            static socket => ConnectionLogin.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionLogin.Of(socket)?.Use,
+            options.ConnectionsMax, options.SparePlaces, static socket => ConnectionAuthentication.Of(socket)?.Owner ?? default,
+            static socket => ConnectionAuthentication.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionAuthentication.Of(socket)?.Use,
             count => heap is null || heap.Set(HeapUse.Connections, (long)count * TransportOptions.ConnectionBytes) <= 0 || options.IsConnectionsMaxExplicit)
         {
-            IsStranger = static socket => ConnectionLogin.Of(socket) is { IsStranger: true },
+            IsStranger = static socket => ConnectionAuthentication.Of(socket) is { IsStranger: true },
         };
         if (_clients?.StoreService is { } service) _deletedUsers = new DeletedUsers(service.Access, _places);
         heap?.MeasureConnections = () => (long)_places.Clients * TransportOptions.ConnectionBytes;
@@ -105,7 +105,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>The owner and the address of each of the <see cref="ClientConnections"/>.</summary>
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
-        _places.ClientSockets.Select(ConnectionLogin.Of).OfType<ConnectionLogin>().Select(static login => (login.Owner, login.Origin));
+        _places.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static login => (login.Owner, login.Origin));
 
     /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> also accepts IPv4, even on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
@@ -192,7 +192,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         // Get the address now, because a closed socket no longer reports its remote address.
         IPAddress source = TcpSockets.SourceOf(socket);
         string origin = source.Equals(IPAddress.None) ? "unix" : source.ToString();
-        if (_clients?.StoreService is { } service) new ConnectionLogin(socket, origin, service.Access, _places, _deletedUsers!).Begin();
+        if (_clients?.StoreService is { } service) new ConnectionAuthentication(socket, origin, service.Access, _places, _deletedUsers!).Begin();
         bool isForClient = _places.Take(socket);
         if (!isForClient) OnNoPlace();
         var started = new TaskCompletionSource();
@@ -251,7 +251,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     /// <summary>Serves a connection. Returns true if the HTTP server has taken the socket over.</summary>
     private async Task<bool> ServeAsync(Socket socket, IPAddress source, bool isForClient)
     {
-        using var deadline = new CancellationTokenSource(isForClient || ConnectionLogin.Of(socket) is { IsStranger: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
+        using var deadline = new CancellationTokenSource(isForClient || ConnectionAuthentication.Of(socket) is { IsStranger: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
@@ -369,11 +369,11 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (fault is not null) Reject(source, fault);
     }
 
-    private static bool TryStay(Socket socket) => ConnectionLogin.Of(socket)?.TryStay() == true;
+    private static bool TryStay(Socket socket) => ConnectionAuthentication.Of(socket)?.TryStay() == true;
 
     private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
     {
-        ConnectionLogin? login = ConnectionLogin.Of(socket);
+        ConnectionAuthentication? login = ConnectionAuthentication.Of(socket);
         if (hello.Role == ConnectionRole.Client)
         {
             if (!isForClient && !TryStay(socket)) return false;
@@ -404,7 +404,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 History = () => _identity.Directory.History,
                 ReportedHistory = answer.Directory.History,
                 CertificateName = certificateName,
-                Login = ConnectionLogin.Of(socket),
+                Login = ConnectionAuthentication.Of(socket),
             }.RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)

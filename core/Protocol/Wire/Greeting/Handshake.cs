@@ -188,9 +188,9 @@ public static class Handshake
         fields.UInt32(stamp.ProtectsMs);
 
         // Trailing fields that have their default values are omitted.
-        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasLogins = stamp.Logins != default || hasFlags;
+        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasLogins = stamp.AuthenticationRule != default || hasFlags;
         if (stamp.Address is not null || hasLogins) fields.Address(stamp.Address);
-        if (hasLogins) stamp.Logins.Write(ref fields);
+        if (hasLogins) stamp.AuthenticationRule.Write(ref fields);
         if (hasFlags) fields.Boolean(stamp.TakesEndorsements);
         if (stamp.AppliesBatches) fields.Boolean(true);
     }
@@ -236,10 +236,10 @@ public static class Handshake
         var stamp = new DirectoryStamp(
             fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
             PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
-        if (fields.Remaining < LoginRule.Bytes) return stamp;
+        if (fields.Remaining < AuthRequirement.Bytes) return stamp;
         return stamp with
         {
-            Logins = LoginRule.Read(ref fields),
+            AuthenticationRule = AuthRequirement.Read(ref fields),
             TakesEndorsements = fields.Remaining > 0 && fields.Boolean(),
             AppliesBatches = fields.Remaining > 0 && fields.Boolean(),
         };

@@ -34,7 +34,7 @@ internal static class Callers
     /// Returns the caller of an etcd API request, whose token stays valid as long as it is used. <see cref="Of"/> then returns the same caller, so the token is
     /// verified only once.
     /// </summary>
-    public static Caller OfEtcd(HttpContext context, NodeLogins logins)
+    public static Caller OfEtcd(HttpContext context, NodeAuthentication logins)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
         Caller caller = From(context, logins.TokenUses);
@@ -42,8 +42,8 @@ internal static class Callers
         return caller;
     }
 
-    /// <inheritdoc cref="ConnectionLogin.LacksLogin"/>
-    public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionLogin>()?.LacksLogin(Of(context)) == true;
+    /// <inheritdoc cref="ConnectionAuthentication.LacksLogin"/>
+    public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionAuthentication>()?.LacksLogin(Of(context)) == true;
 
     /// <summary>
     /// Decides whether a connection that was provisionally accepted beyond the node's limit may stay, once a request names a user. Returns true if it gets no
@@ -51,9 +51,9 @@ internal static class Callers
     /// </summary>
     /// <param name="context">The request's context.</param>
     /// <param name="etcdLogins">The node's authentication component, or null if the request is not for the etcd API.</param>
-    public static bool IsTurnedAway(HttpContext context, NodeLogins? etcdLogins)
+    public static bool IsTurnedAway(HttpContext context, NodeAuthentication? etcdLogins)
     {
-        if (context.Features.Get<ConnectionLogin>() is not { IsOnTrial: true } login) return false;
+        if (context.Features.Get<ConnectionAuthentication>() is not { IsOnTrial: true } login) return false;
         if (!login.IsRejected) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
         if (!login.IsRejected) return false;
         if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
@@ -62,7 +62,7 @@ internal static class Callers
     }
 
     /// <summary>Throws if <see cref="IsTurnedAway"/> is true for the request.</summary>
-    public static void DemandPlace(HttpContext context, NodeLogins? etcdLogins)
+    public static void DemandPlace(HttpContext context, NodeAuthentication? etcdLogins)
     {
         if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.RejectionMessage}");
     }
@@ -71,9 +71,9 @@ internal static class Callers
     /// Exchanges a password for a token. If the connection was provisionally accepted beyond the node's limit, the authenticated user determines whether it may
     /// stay.
     /// </summary>
-    public static async Task<string> LoginAsync(HttpContext context, NodeLogins logins, string user, string password, CancellationToken cancellationToken)
+    public static async Task<string> LoginAsync(HttpContext context, NodeAuthentication logins, string user, string password, CancellationToken cancellationToken)
     {
-        (ConnectionLogin? login, string origin) = (context.Features.Get<ConnectionLogin>(), OriginOf(context));
+        (ConnectionAuthentication? login, string origin) = (context.Features.Get<ConnectionAuthentication>(), OriginOf(context));
         login?.BeginLogin();
         try
         {
@@ -117,14 +117,14 @@ internal static class Callers
 
     /// <summary>Authorizes the caller as an administrator. The handler gets the result from <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
-    public static async Task DemandRootAsync(HttpContext context, NodeLogins logins, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
+    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication logins, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
         context.Items[typeof(Administrator)] = await logins.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
     /// there is no leader, and a witness, which never stores users, checks only the certificate. Without TLS, anyone can pose as a member anyway.
     /// </summary>
-    public static Task DemandRescuerAsync(HttpContext context, NodeLogins logins, ClusterView view, string path)
+    public static Task DemandRescuerAsync(HttpContext context, NodeAuthentication logins, ClusterView view, string path)
     {
         string? name = CertificateNameOf(context);
         bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);
@@ -151,7 +151,7 @@ internal static class Callers
     private static Caller From(HttpContext context, TokenUses? uses)
     {
         Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
-        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
+        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) context.Features.Get<ConnectionAuthentication>()?.OnRequest(caller);
         return caller;
     }
 

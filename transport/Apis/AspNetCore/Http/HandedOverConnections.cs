@@ -85,7 +85,7 @@ internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemo
                 if (socket.AddressFamily != AddressFamily.Unix) socket.NoDelay = true;
                 ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls, wideMemory);
                 Eviction.Register(socket, () => connection.Abort(new ConnectionAbortedException("The connection was evicted.")), connection.ConnectionClosed);
-                connection.Features.Set(ConnectionLogin.Of(socket));
+                connection.Features.Set(ConnectionAuthentication.Of(socket));
                 connection.Features.Set<IMemoryPoolFeature>(NeverEmptyPool.Instance);
                 return connection;
             }

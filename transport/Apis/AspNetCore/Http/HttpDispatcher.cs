@@ -24,7 +24,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
         contextFeatures.GetRequiredFeature<JsonRejectionWriter>().IsHandled = true;
-        contextFeatures.Get<ConnectionLogin>()?.Use.BeginRequest();
+        contextFeatures.Get<ConnectionAuthentication>()?.Use.BeginRequest();
         if (contextFeatures is not IHostContextContainer<DefaultHttpContext> connection)
             return new DefaultHttpContext(contextFeatures);
         if (connection.HostContext is { } used)
@@ -38,7 +38,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     public void DisposeContext(DefaultHttpContext context, Exception? exception)
     {
         context.Features.GetRequiredFeature<JsonRejectionWriter>().IsHandled = false;
-        context.Features.Get<ConnectionLogin>()?.Use.EndRequest();
+        context.Features.Get<ConnectionAuthentication>()?.Use.EndRequest();
         context.Uninitialize();
     }
 

@@ -38,7 +38,7 @@ internal sealed class NodeHandle : IDisposable
     public void Set(NodeParts parts)
     {
         Activity.Start(parts.View);
-        parts.View.Metrics.Requests.StartSampling(parts.Logins.UserOf);
+        parts.View.Metrics.Requests.StartSampling(parts.Authentication.UserOf);
         _httpMeter = HttpMeter.Of(parts.View.Metrics);
         (_metrics, _parts) = (new MetricsCollector(parts.View.Metrics), parts);
     }

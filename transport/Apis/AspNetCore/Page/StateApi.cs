@@ -117,7 +117,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     /// </summary>
     private static void WriteViews(Utf8JsonWriter json, NodeParts parts, Caller? caller)
     {
-        AccessGate access = parts.Logins.Access;
+        AccessGate access = parts.Authentication.Access;
         bool hasKeys = caller is not null && parts.Store.HasKeys;
         json.WriteBoolean("shows_keys"u8, hasKeys);
         json.WriteBoolean("may_read_keys"u8, hasKeys && parts.Store.Browsing.ReadableBy(caller!).Length > 0);
@@ -125,7 +125,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         json.WriteBoolean("shows_top"u8, administers);
         if (administers) WriteQuotas(json, parts);
         json.WriteBoolean("shows_services"u8, caller is not null && parts.Inspector.ServicesFor(caller).Any());
-        json.WriteString("user"u8, caller is null ? null : parts.Logins.UserOf(caller));
+        json.WriteString("user"u8, caller is null ? null : parts.Authentication.UserOf(caller));
     }
 
     private static void WriteMembers(Utf8JsonWriter json, EngineStatus status, string? leadersMembers)

@@ -22,7 +22,7 @@ internal sealed class LeaseApi(RequestLimits limits)
     public async Task KeepAliveAsync(HttpContext context, IKeyValueClient client)
     {
         long id = (await ReadAsync(context, RequestFields.Id).ConfigureAwait(false)).Lease;
-        context.Features.Get<ConnectionLogin>()?.Use.OnRenewal();
+        context.Features.Get<ConnectionAuthentication>()?.Use.OnRenewal();
         LeaseInfo lease = await client.RenewLeaseAsync(id, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
         await ApiResponse.WriteAsync(context, (id, lease.Remaining), WriteRemaining).ConfigureAwait(false);
     }

@@ -15,17 +15,17 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForAnyone(string path, HttpRoute route) => _routes.Add(path, route);
 
     public void ForUsers(string path, HttpRoute route) =>
-        Add(path, route, context => node.Require().Logins.Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
+        Add(path, route, context => node.Require().Authentication.Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
 
     /// <param name="path">The route's path.</param>
     /// <param name="route">The route, whose handler passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
     /// <param name="isJudgedAgain">See <see cref="Administrator"/>.</param>
     public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
-        Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Logins, path, isJudgedAgain, context.RequestAborted));
+        Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Authentication, path, isJudgedAgain, context.RequestAborted));
 
     /// <inheritdoc cref="Callers.DemandRescuerAsync"/>
     public void ForRescuer(string path, HttpRoute route) =>
-        Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require().Logins, node.Require().View, path));
+        Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require().Authentication, node.Require().View, path));
 
     /// <summary>Adds a route whose handler gets a store client that acts as the caller, and checks each call against the caller's permissions.</summary>
     public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler, bool mayWatch = false)

@@ -44,7 +44,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     {
         QueryText query = new(context.Request.QueryString.Value, "after", "wait_secs");
         TimeSpan wait = TimeSpan.FromSeconds(query.FindNumber("wait_secs", 0, ServiceRead.WaitMsMax / 1000) ?? 0);
-        using IDisposable? place = wait > TimeSpan.Zero ? limits.Held.Take(context, node.Require().View, node.Require().Logins) : null;
+        using IDisposable? place = wait > TimeSpan.Zero ? limits.Held.Take(context, node.Require().View, node.Require().Authentication) : null;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         EventPosition after = query.FindText("after") switch
         {

@@ -38,7 +38,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         NodeParts parts = node.RequireReady();
         NameHistory(context, parts.View.History);
 
-        using IDisposable place = limits.Held.Take(context, parts.View, parts.Logins);
+        using IDisposable place = limits.Held.Take(context, parts.View, parts.Authentication);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > parts.View.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);

@@ -71,7 +71,7 @@ internal sealed class JsonGateway
             if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
         }
 
-        Callers.DemandPlace(context, _node.Handle.Parts?.Logins);
+        Callers.DemandPlace(context, _node.Handle.Parts?.Authentication);
         return method.Serve(context);
     }
 
@@ -159,8 +159,8 @@ internal sealed class JsonGateway
             if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
 
             // Resolving the caller marks the connection as authenticated if its token is valid.
-            _ = Callers.OfEtcd(context, parts.Logins);
-            return context.Features.Get<ConnectionLogin>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Logins);
+            _ = Callers.OfEtcd(context, parts.Authentication);
+            return context.Features.Get<ConnectionAuthentication>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Authentication);
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         EtcdCall call = node.Enter(context);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         var renewals = Channel.CreateBounded<Renewal>(StoreLimits.RenewalsMax);
-        ConnectionLogin? connection = context.GetHttpContext().Features.Get<ConnectionLogin>();
+        ConnectionAuthentication? connection = context.GetHttpContext().Features.Get<ConnectionAuthentication>();
         Task reading = ReadRenewalsAsync(call, requestStream, renewals.Writer, ending.Token);
         Task guarding = EtcdNode.RequiresLeader(context.GetHttpContext()) ? EndWithoutLeaderAsync(call.View, ending) : Task.CompletedTask;
         try

@@ -15,10 +15,10 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
     /// <exception cref="RpcException">The call is rejected.</exception>
     public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
     {
-        if (node.Handle.Parts is not { Logins.Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
+        if (node.Handle.Parts is not { Authentication.Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
         try
         {
-            NodeLogins logins = node.Enter(context).Logins;
+            NodeAuthentication logins = node.Enter(context).Logins;
             await logins.Access.DemandLoginAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not RpcException)
@@ -72,7 +72,7 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     private Task CheckAsync(IMethod method, object? request, ServerCallContext context)
     {
-        (NodeLogins logins, HttpContext http) = (node.Enter(context).Logins, context.GetHttpContext());
+        (NodeAuthentication logins, HttpContext http) = (node.Enter(context).Logins, context.GetHttpContext());
         return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
             ? logins.Access.DemandLoginAsync(Callers.Of(http), method.FullName, context.CancellationToken)
             : Callers.DemandRootAsync(http, logins, method.FullName, isJudgedAgain: true, context.CancellationToken);

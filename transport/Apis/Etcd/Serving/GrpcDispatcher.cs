@@ -77,7 +77,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RejectAsync(context, TooManyRequests);
+        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
@@ -146,11 +146,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// </summary>
     private Owner OwnerOf(Slot call, bool isGrpc)
     {
-        if (!call.IsStranger && call.Connection.Owner.User is null && node.Handle.Parts is { Logins.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
+        if (!call.IsStranger && call.Connection.Owner.User is null && node.Handle.Parts is { Authentication.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
         return call.Connection.Owner;
     }
 
-    private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
+    private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Authentication) : Callers.Of(call.Http);
 
     /// <summary>
     /// Returns whether a call may exceed the call limit. An evicted call takes a moment to end, so the call that replaces it also starts in the reserve.
@@ -158,7 +158,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private bool MayExceed(Slot call, bool isGrpc, long excess)
     {
         HttpRequest request = call.Http.Request;
-        if (excess > ReserveCalls || node.Handle.Parts?.Logins.Access is not { } access) return false;
+        if (excess > ReserveCalls || node.Handle.Parts?.Authentication.Access is not { } access) return false;
         if (PlainHttp.IsHealthCheck(request.Method, request.Path.Value) || Callers.IsLogin(request.Path.Value)) return true;
         Caller caller = CallerOf(call, isGrpc);
         if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);

@@ -57,7 +57,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         if (!isWide) _ = heap?.Add(HeapUse.Windows, -_wideBytes);
         if (isWide && heap is not null)
         {
-            lock (_gate) _wideConnections.Add(connection, connection.Features.Get<ConnectionLogin>()?.Use);
+            lock (_gate) _wideConnections.Add(connection, connection.Features.Get<ConnectionAuthentication>()?.Use);
             heap.SetEvictor(HeapUse.Windows, EvictWindows);
         }
 

@@ -66,7 +66,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     /// <summary>Counts the calls of one connection.</summary>
     internal sealed class Share(Http2CallLimits room, ConnectionContext connection)
     {
-        private readonly ConnectionLogin? _login = connection.Features.Get<ConnectionLogin>();
+        private readonly ConnectionAuthentication? _login = connection.Features.Get<ConnectionAuthentication>();
         private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();
         private bool _hasKeepAlive;
 

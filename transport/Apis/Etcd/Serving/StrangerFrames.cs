@@ -10,7 +10,7 @@ namespace DEngine.Etcd.Serving;
 /// Throttles the input of an unauthenticated HTTP/2 connection. Kestrel builds a stream and its headers before any handler can reject it, and a few bytes can
 /// expand to 80 KB of headers. Kestrel therefore gets these bytes in small pieces, from a few connections at a time, and the handlers run between the pieces.
 /// </summary>
-internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLogin login, SemaphoreSlim turns) : PipeReader
+internal sealed class StrangerFrames(ConnectionContext connection, ConnectionAuthentication login, SemaphoreSlim turns) : PipeReader
 {
     public const int TurnsMax = 4;
 
@@ -29,7 +29,7 @@ internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLog
     /// <param name="turns">Shared by all connections, with <see cref="TurnsMax"/> slots.</param>
     public static ConnectionDelegate Around(ConnectionDelegate http2, SemaphoreSlim turns) => connection =>
     {
-        if (connection.Features.Get<ConnectionLogin>() is { IsStranger: true } login)
+        if (connection.Features.Get<ConnectionAuthentication>() is { IsStranger: true } login)
             connection.Transport = new DuplexPipe(new StrangerFrames(connection, login, turns), connection.Transport.Output);
         return http2(connection);
     };

@@ -20,7 +20,7 @@ internal sealed class ImportedAccess
     /// </summary>
     private long _index = 1;
 
-    public bool RequiresLogins => _state.IsEnabled;
+    public bool RequiresAuthentication => _state.IsEnabled;
 
     public IReadOnlyList<StoreUser> Users => _state.ViewOf(CallerMark.Trusted).Users;
 
@@ -42,7 +42,7 @@ internal sealed class ImportedAccess
     }
 
     /// <summary>Enables authentication. Adds the root user, without a password, if it does not exist.</summary>
-    public void RequireLogins()
+    public void RequireAuthentication()
     {
         foreach (AccessCommand command in RootAccount.Requiring) Apply(command);
     }

@@ -106,7 +106,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
     {
         try
         {
-            storage.RememberLogins();
+            storage.PersistAuthenticationRule();
             storage.RememberPromises();
         }
         catch (IOException)

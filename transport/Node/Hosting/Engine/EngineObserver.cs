@@ -59,7 +59,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 board.SetStanding(new NodeId(node), membership.Stage);
                 OnMembership(membership);
                 break;
-            case LoginsRequiredAgain again:
+            case AuthenticationReenabled again:
                 EngineLog.LoginsRequiredAgain(_engine, node, again.HasRootPassword
                     ? "Check the users and roles"
                     : "The root user now has no password: use a client certificate for root, or stop the nodes and run "

@@ -39,8 +39,8 @@ internal sealed class EngineStorage : IDisposable
     private readonly Stopwatch _sinceOpened = Stopwatch.StartNew();
     private TimeSpan _protection;
     private TimeSpan _remembered;
-    private volatile StrongBox<LoginRule>? _logins;
-    private StrongBox<LoginRule>? _rememberedLogins;
+    private volatile StrongBox<AuthRequirement>? _logins;
+    private StrongBox<AuthRequirement>? _rememberedLogins;
 
     private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
@@ -173,10 +173,10 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>
-    /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case <see cref="RememberLogins"/> should be called.
+    /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case <see cref="PersistAuthenticationRule"/> should be called.
     /// Call it only on the event loop.
     /// </summary>
-    public bool OnLogins(LoginRule logins)
+    public bool OnAuthenticationRule(AuthRequirement logins)
     {
         bool isNews = logins != (_logins?.Value ?? Life.Logins);
         if (isNews) _logins = new(logins);
@@ -184,7 +184,7 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <exception cref="IOException">The device failed.</exception>
-    public void RememberLogins()
+    public void PersistAuthenticationRule()
     {
         if (_logins is not { } logins || logins == _rememberedLogins) return;
         DirectoryIdentity.Remember(_disk, logins.Value);

@@ -109,7 +109,7 @@ internal sealed class NodeBuilder
         var calls = new LoopCalls(loop, service.Access);
         var view = new ClusterView(_context, _board, new StatusReport(_context, network, _addresses), service, calls, _stop) { Dialing = transport };
         var store = new NodeStore(service, watches, Metrics);
-        var logins = new NodeLogins(_context, loop, service.Access);
+        var logins = new NodeAuthentication(_context, loop, service.Access);
         var members = new MemberOrders(_context, calls, service, view, observer, _leaderServices);
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
@@ -131,7 +131,7 @@ internal sealed class NodeBuilder
             Alerts = alerts,
             Readiness = new NodeReadiness(_context, view, service, condition, observer, _slowDisk, _stop),
             Store = store,
-            Logins = logins,
+            Authentication = logins,
             Members = members,
             Losses = new LossOrders(_context, calls, condition),
             Gateway = gateway,
@@ -267,6 +267,6 @@ internal sealed class NodeBuilder
     {
         _network.Value.SetDirectory(stamp);
         _port.Value.SetDirectory(stamp);
-        if (_storage.OnLogins(stamp.Logins)) _directoryDue.Set();
+        if (_storage.OnAuthenticationRule(stamp.AuthenticationRule)) _directoryDue.Set();
     }
 }

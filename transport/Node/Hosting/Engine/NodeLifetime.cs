@@ -36,7 +36,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     public required DirectoryWatch Directory { get; init; }
 
-    public required NodeLogins Logins { get; init; }
+    public required NodeAuthentication Logins { get; init; }
 
     public required NodeHandlers Handlers { get; init; }
 

@@ -18,7 +18,7 @@ internal sealed class NodeParts
 
     public required NodeStore Store { get; init; }
 
-    public required NodeLogins Logins { get; init; }
+    public required NodeAuthentication Authentication { get; init; }
 
     public required MemberOrders Members { get; init; }
 

@@ -11,7 +11,7 @@ namespace DEngine.StateMachines;
 /// <summary>
 /// Inspects a state machine. See docs/reference/command-line.md. Each inspection first waits up to two seconds for the node to catch up. Thread-safe.
 /// </summary>
-internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHandlers handlers, HostedDatabases databases)
+internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication logins, NodeHandlers handlers, HostedDatabases databases)
 {
     private AccessGate Access => logins.Access;
 

@@ -59,7 +59,7 @@ internal sealed partial class ClientConnection
     public string? CertificateName { get; init; }
 
     /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
-    public ConnectionLogin? Login { get; init; }
+    public ConnectionAuthentication? Login { get; init; }
 
     private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsStranger: true };
 

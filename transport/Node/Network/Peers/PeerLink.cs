@@ -77,7 +77,7 @@ internal sealed class PeerLink
     /// </summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
-        bool isDue = _hello.Directory with { Logins = stamp.Logins } != stamp;
+        bool isDue = _hello.Directory with { AuthenticationRule = stamp.AuthenticationRule } != stamp;
 
         // Set the stamp first, so that the sending task finds it when it sees that a new handshake is required.
         _hello = _hello with { Directory = stamp };

@@ -142,7 +142,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal TimelineKeeper Times => _node.Times;
 
     /// <summary>The node's authentication proofs. Any thread may read them.</summary>
-    internal LoginProofs LoginProofs => _node.SharedLogins.Proofs;
+    internal CredentialCache LoginProofs => _node.SharedLogins.Proofs;
 
     /// <summary>How much is queued for the event loop, and how long it waits. Thread-safe.</summary>
     public InboxLoad InboxLoad => _inbox.Load;

@@ -46,7 +46,7 @@ internal sealed class EtcdSource : IDisposable
     /// <summary>
     /// Returns whether etcd has authentication enabled. It is meant for a caller without a password, which a certificate may have authenticated.
     /// </summary>
-    public async Task<bool> RequiresLoginsAsync(CancellationToken cancellationToken)
+    public async Task<bool> IsAuthEnabledAsync(CancellationToken cancellationToken)
     {
         Auth.AuthClient auth = new(_channel);
         try

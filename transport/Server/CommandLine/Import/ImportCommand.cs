@@ -80,13 +80,13 @@ internal sealed class ImportCommand(Terminal terminal)
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
             if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);
-            LoginImport logins = new(source, login);
+            AuthImport logins = new(source, login);
             ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await logins.RunAsync(cancellationToken).ConfigureAwait(false);
             ImportResult result = await new EtcdImport(source, access, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
             logins.Warnings.ForEach(terminal.Warn);
             if (parsed.GetValue(_withoutLogins) && login is not null)
                 terminal.Warn("the file has no users, so anyone can read and write the new cluster until you run 'dengine auth enable'");
-            if (parsed.GetValue(_certificate) is not null && !access.RequiresLogins)
+            if (parsed.GetValue(_certificate) is not null && !access.RequiresAuthentication)
                 terminal.Warn("to require client certificates in the new cluster, set tls.enable_mtls on every node: a backup does not contain that setting");
             terminal.Out.WriteLine(
                 $"imported {result.Keys} keys and {result.Leases} leases from etcd revision {result.SourceRevision} to {path}, and verified the file. "
@@ -119,7 +119,7 @@ internal sealed class ImportCommand(Terminal terminal)
 
     private static string Describe(ImportedAccess access) => access is { Users.Count: 0, Roles.Count: 0 }
         ? ""
-        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Authentication remains {(access.RequiresLogins ? "enabled" : "disabled")}. ";
+        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Authentication remains {(access.RequiresAuthentication ? "enabled" : "disabled")}. ";
 
     private static Uri? ToUri(string text, bool hasCertificates)
     {

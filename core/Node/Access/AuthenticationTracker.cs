@@ -11,11 +11,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Tracks whether authentication is required, in the cases where the applied state does not show it. While the node's <see cref="LoginRule"/> requires
+/// Tracks whether authentication is required, in the cases where the applied state does not show it. While the node's <see cref="AuthRequirement"/> requires
 /// authentication and its state lacks the entry that enabled it, callers are authorized as if that entry were present (A2). A leader that finds that the entry
 /// has been lost writes it again (A3).
 /// </summary>
-internal sealed class LoginKeeper(RaftNode raft, Applier applier)
+internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 {
     private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _foreseen = (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
     private (AccessState? From, AccessState? State) _presumed;
@@ -29,8 +29,8 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
 
     public void OnGreeting(in DirectoryStamp sender)
     {
-        bool isOurs = raft.History.IsFormed ? sender.Logins.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
-        if (isOurs && sender.Logins.At > raft.Logins.At) raft.OnLoginRule(sender.Logins);
+        bool isOurs = raft.History.IsFormed ? sender.AuthenticationRule.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
+        if (isOurs && sender.AuthenticationRule.At > raft.Logins.At) raft.OnLoginRule(sender.AuthenticationRule);
     }
 
     /// <summary>Updates the authentication rule. Call it at startup, and at the end of each pass.</summary>
@@ -43,7 +43,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
         if (raft.History.IsFormed && raft.Logins.Root != raft.History.Root) raft.OnLoginRule(default);
         bool isMissing = HasUsers && RootAccount.IsMissing(raft.Logins, state, raft.Membership.Losses);
         if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.Logins.At && !IsTrueOf(raft.Logins, state))
-            raft.OnLoginRule(new LoginRule(raft.History.Root, applier.Applied, state.IsEnabled));
+            raft.OnLoginRule(new AuthRequirement(raft.History.Root, applier.Applied, state.IsEnabled));
 
         AccessState? from = isMissing ? state : null;
         if (from != _presumedFrom) Access.Presume((_presumedFrom = from) is null ? null : Presumed(state));
@@ -73,7 +73,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
 
     private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;
 
-    private bool IsTrueOf(in LoginRule rule, AccessState state) =>
+    private bool IsTrueOf(in AuthRequirement rule, AccessState state) =>
         rule.IsRequired == state.IsEnabled && (!state.IsEnabled || (rule.At.Index >= state.EnabledAt && !rule.IsDiscardedBy(raft.Membership.Losses)));
 
     private void RequireAgain(TimeSpan now)
@@ -85,7 +85,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
             return;
         }
 
-        raft.Effects.Events.Add(new LoginsRequiredAgain(HasRootPassword: Access.State.FindUser(AccessFields.Root)?.Password is not null));
+        raft.Effects.Events.Add(new AuthenticationReenabled(HasRootPassword: Access.State.FindUser(AccessFields.Root)?.Password is not null));
         foreach (AccessCommand command in RootAccount.Requiring)
         {
             bool isProposed = raft.Propose(EntryKind.Command, RootAccount.PayloadOf(command), now, out _proposed);

@@ -9,7 +9,7 @@ namespace DEngine.Engine;
 /// <summary>
 /// Manages authentication, tokens and the audit log for the node's remote callers. The application's own calls are never checked. Thread-safe.
 /// </summary>
-internal sealed partial class NodeLogins(NodeContext context, NodeLoop loop, AccessGate access)
+internal sealed partial class NodeAuthentication(NodeContext context, NodeLoop loop, AccessGate access)
 {
     private Task _auditing = Task.CompletedTask;
 

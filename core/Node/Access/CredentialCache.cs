@@ -9,7 +9,7 @@ namespace DEngine.Core.Nodes;
 /// depends on them, so losing one only costs another authentication. A proof grants no permissions, because every check still looks up its user (A1). Only the
 /// event loop changes the proofs, and any thread may read them.
 /// </summary>
-internal sealed class LoginProofs
+internal sealed class CredentialCache
 {
     /// <summary>
     /// The maximum number of token proofs. Any further token keeps the expiration time that it was issued with. Passwords have the same capacity in addition,

@@ -9,10 +9,10 @@ namespace DEngine.Network.Access;
 /// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides only how much of the node's capacity the connection
 /// may use. Each request is still authorized for its own caller. Thread-safe.
 /// </summary>
-internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate access, ConnectionPlaces places, DeletedUsers deletedUsers)
+internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, ConnectionPlaces places, DeletedUsers deletedUsers)
 {
     /// <summary>Maps each socket to its state, because the HTTP server is given nothing but the socket.</summary>
-    private static readonly ConditionalWeakTable<Socket, ConnectionLogin> OfSocket = [];
+    private static readonly ConditionalWeakTable<Socket, ConnectionAuthentication> OfSocket = [];
 
     private volatile bool _isProven;
     private volatile bool _isOnTrial;
@@ -44,7 +44,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     public bool IsLoggingIn => Volatile.Read(ref _logins) > 0;
 
     /// <summary>Returns the state of a socket, or null if the connection came in on another port.</summary>
-    public static ConnectionLogin? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionLogin? login) ? login : null;
+    public static ConnectionAuthentication? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionAuthentication? login) ? login : null;
 
     /// <summary>Registers this state for a connection that the node's port has accepted.</summary>
     public void Begin() => OfSocket.AddOrUpdate(socket, this);

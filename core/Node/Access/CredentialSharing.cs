@@ -11,11 +11,11 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Shares each node's <see cref="LoginProofs"/> with every other member that stores data, from feature level 0.3. When a node fails, its clients then need no
+/// Shares each node's <see cref="CredentialCache"/> with every other member that stores data, from feature level 0.3. When a node fails, its clients then need no
 /// slow password hash at the next node, and their tokens remain valid there. A new proof is sent immediately. All proofs are sent over a new connection, and
 /// periodically in case a frame was dropped.
 /// </summary>
-internal sealed class LoginSharing(RaftNode raft, AccessControl access, MessageSender sender, INetwork network)
+internal sealed class CredentialSharing(RaftNode raft, AccessControl access, MessageSender sender, INetwork network)
 {
     private const int ProofsPerNoticeMax = 256;
 
@@ -30,7 +30,7 @@ internal sealed class LoginSharing(RaftNode raft, AccessControl access, MessageS
     private readonly HashSet<NodeId> _told = [];
     private TimeSpan _repeatAt;
 
-    public LoginProofs Proofs { get; } = new();
+    public CredentialCache Proofs { get; } = new();
 
     /// <summary>Adds a proof after this node has verified a password, or seen a token in use. Returns false if the proof adds nothing.</summary>
     public bool Add(in LoginProof proof)

@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Etcd.Systems;
 
 /// <summary>The user of the case with TLS. It is not root, so that every put is checked against a range of keys.</summary>
-internal static class Login
+internal static class BenchCredentials
 {
     private const string User = "bench", Password = "of a cluster that lives for one run";
 

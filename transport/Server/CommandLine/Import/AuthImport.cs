@@ -13,7 +13,7 @@ namespace DEngine.Server.CommandLine.Import;
 /// </summary>
 /// <param name="source">The connection to etcd, already authenticated if <paramref name="login"/> is not null.</param>
 /// <param name="login">The importing user's credentials, or null if no password was given.</param>
-internal sealed class LoginImport(EtcdSource source, Login? login)
+internal sealed class AuthImport(EtcdSource source, Login? login)
 {
     private const int NamesShownMax = 10;
 
@@ -25,7 +25,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
     /// <exception cref="InvalidDataException">The store cannot hold etcd's users and roles.</exception>
     public async Task<ImportedAccess> RunAsync(CancellationToken cancellationToken)
     {
-        bool isRequired = login is not null || await source.RequiresLoginsAsync(cancellationToken).ConfigureAwait(false);
+        bool isRequired = login is not null || await source.IsAuthEnabledAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             foreach (string role in await source.ListRolesAsync(cancellationToken).ConfigureAwait(false)) await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
@@ -43,7 +43,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
             // The source implements etcd's key-value API, but not its users and roles.
         }
 
-        if (isRequired) _access.RequireLogins();
+        if (isRequired) _access.RequireAuthentication();
         WarnOfPasswords(_access.Users, isRequired);
         return _access;
     }

@@ -11,11 +11,11 @@ namespace DEngine.Protocol.Access;
 /// <param name="Root">The <see cref="HistoryId.Root"/> that the entry belongs to, or 0 if nothing is known.</param>
 /// <param name="At">The position of the entry.</param>
 /// <param name="IsRequired">Whether authentication was required.</param>
-internal readonly record struct LoginRule(ulong Root, LogPosition At, bool IsRequired)
+internal readonly record struct AuthRequirement(ulong Root, LogPosition At, bool IsRequired)
 {
     public const int Bytes = sizeof(ulong) + (2 * sizeof(long)) + sizeof(byte);
 
-    public static LoginRule Read(ref BodyReader body) => new(body.UInt64(), body.Position(), body.Boolean());
+    public static AuthRequirement Read(ref BodyReader body) => new(body.UInt64(), body.Position(), body.Boolean());
 
     public void Write(ref BodyWriter body) => body.UInt64(Root).Position(At).Boolean(IsRequired);
 

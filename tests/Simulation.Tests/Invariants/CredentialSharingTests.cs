@@ -8,7 +8,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>What one simulated node has proved of a login, the others know when its clients come to them.</summary>
-public sealed class LoginSharingTests
+public sealed class CredentialSharingTests
 {
     private const long LifetimeMs = 4000;
 
@@ -79,9 +79,9 @@ public sealed class LoginSharingTests
     {
         Stage stage = Secured();
         LoginProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
-        for (uint id = 0; id <= LoginProofs.TokensMax; id++) stage.Node(1).SharedLogins.Add(token with { Id = id });
+        for (uint id = 0; id <= CredentialCache.TokensMax; id++) stage.Node(1).SharedLogins.Add(token with { Id = id });
 
-        Assert.Equal(LoginProofs.TokensMax, ProofsAt(stage, 1).Count);
+        Assert.Equal(CredentialCache.TokensMax, ProofsAt(stage, 1).Count);
         Assert.True(stage.Node(1).SharedLogins.Add(token with { Id = UInt128.MaxValue, EndMs = LoginProof.NoEnd }));
     }
 
@@ -109,7 +109,7 @@ public sealed class LoginSharingTests
 
     private static long NowMs(Stage stage) => (long)stage.World.Queue.Now.TotalMilliseconds;
 
-    private static LoginProofs ProofsAt(Stage stage, int number) => stage.Node(number).SharedLogins.Proofs;
+    private static CredentialCache ProofsAt(Stage stage, int number) => stage.Node(number).SharedLogins.Proofs;
 
     private static LoginProof ProofOf(Stage stage, long endMs) => new(stage.Node(1).Access.State.FindUser(AccessFields.Root)!.Login, Id: 7, endMs);
 }
