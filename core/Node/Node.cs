@@ -494,8 +494,8 @@ public sealed partial class Node
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         _raft.OnGreeting(from, sender, _now = now);
-        Logins.OnGreeting(sender);
-        SharedLogins.OnGreeting(from);
+        Logins.OnHandshake(sender);
+        SharedLogins.OnHandshake(from);
     }
 
     /// <inheritdoc cref="RaftNode.Suspect"/>

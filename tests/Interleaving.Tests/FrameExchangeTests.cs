@@ -11,7 +11,7 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
     {
         var frames = new FrameExchange<ExploredThreads>(100, 100);
         var sent = new List<byte>();
-        frames.TryOpen(frames.Greeting);
+        frames.TryOpen(frames.HandshakeNumber);
         void Loop()
         {
             for (byte pass = 1; pass <= 2; pass++)
@@ -60,7 +60,7 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
 
         void Sender()
         {
-            int due = frames.Greeting;
+            int due = frames.HandshakeNumber;
             ThreadSet.Step("greet");
             byte greeting = said;
             if (!frames.TryOpen(due)) return;

@@ -127,7 +127,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <summary>Returns the feature level of a peer's release, even if the peer has only sent a handshake, or none if it is unknown.</summary>
     public FeatureLevel LevelOf(NodeId peer) => HeardOf(peer).Level;
 
-    public void OnGreeting(NodeId from, FeatureLevel level) => HeardOf(from).Level = level;
+    public void OnHandshake(NodeId from, FeatureLevel level) => HeardOf(from).Level = level;
 
     /// <summary>Records that a peer has been sent a request to which it must respond.</summary>
     public void OnAsked(NodeId peer, TimeSpan now) => HeardOf(peer).AskedAt ??= now;

@@ -168,7 +168,7 @@ public sealed partial class RaftNode
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         _state.AdvanceTo(now);
-        Gate.OnGreeting(from, sender.Incarnation.Level);
+        Gate.OnHandshake(from, sender.Incarnation.Level);
         OnHistoryHeard(from, sender.History);
     }
 

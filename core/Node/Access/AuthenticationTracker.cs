@@ -27,7 +27,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     /// <summary>Whether this node has user data. A node without data or without a store has none, and only passes the rule on.</summary>
     private bool HasUsers => applier.HasStore && !raft.LacksData;
 
-    public void OnGreeting(in DirectoryStamp sender)
+    public void OnHandshake(in DirectoryStamp sender)
     {
         bool isOurs = raft.History.IsFormed ? sender.AuthenticationRule.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
         if (isOurs && sender.AuthenticationRule.At > raft.Logins.At) raft.OnLoginRule(sender.AuthenticationRule);

@@ -41,7 +41,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     }
 
     /// <summary>Schedules all proofs to be sent to a peer after a handshake, because the peer may have restarted and lost them.</summary>
-    public void OnGreeting(NodeId from) => _told.Remove(from);
+    public void OnHandshake(NodeId from) => _told.Remove(from);
 
     public void OnNotice(NodeId from, ReadOnlySpan<byte> proofs)
     {

@@ -95,7 +95,7 @@ internal sealed class LoopBody : IPassPort, IStopView
     }));
 
     /// <summary>Posts a peer's handshake. It is dropped if the inbox is full, because peers send their handshakes again.</summary>
-    public void PostGreeting(NodeId from, DirectoryStamp sender) => _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
+    public void PostHandshake(NodeId from, DirectoryStamp sender) => _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
 
     /// <summary>
     /// Posts a suspicion that a peer has failed. It is dropped if the inbox is full, because the election timeout has the same effect a little later.

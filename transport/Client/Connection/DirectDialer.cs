@@ -31,7 +31,7 @@ internal static class DirectDialer
             });
             TcpDialer.OnConnected(socket, options);
             if (options.Tls is { } tls) frames = Step(deadline => tls.SecureAsync(wire, host, deadline));
-            return (socket, (wire, frames, Step(deadline => TcpSockets.GreetAsync(frames, hello, deadline))));
+            return (socket, (wire, frames, Step(deadline => TcpSockets.HandshakeAsync(frames, hello, deadline))));
         }
         catch
         {

@@ -85,21 +85,21 @@ internal static class TcpSockets
 
     /// <summary>Connects, sends the handshake, and reads the response.</summary>
     /// <inheritdoc cref="TcpDialer.DialAsync" path="/exception"/>
-    public static async Task<GreetedConnection> ConnectAsync(
+    public static async Task<EstablishedConnection> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
         // A peer performs the handshake on one address at a time, because a node closes a peer's connection when a later one sends its handshake.
         using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
         (Socket socket, (Stream stream, ServerHello answer)) =
             await TcpDialer.DialStreamAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
-        return new GreetedConnection(socket, answer) { Stream = stream };
+        return new EstablishedConnection(socket, answer) { Stream = stream };
 
         async Task<(Stream, ServerHello)> GreetInTurnAsync(Stream opened, CancellationToken lost)
         {
             await turn.WaitAsync(lost).ConfigureAwait(false);
             try
             {
-                return (opened, await TcpDialer.WithinTimeoutAsync(options, TimeProvider.System, deadline => GreetAsync(opened, hello, deadline), lost)
+                return (opened, await TcpDialer.WithinTimeoutAsync(options, TimeProvider.System, deadline => HandshakeAsync(opened, hello, deadline), lost)
                     .ConfigureAwait(false));
             }
             catch
@@ -114,7 +114,7 @@ internal static class TcpSockets
     /// Sends the handshake and reads the response. It reads nothing after the response, because those bytes belong to the connection. A stream that cannot peek
     /// is read byte by byte.
     /// </summary>
-    public static async Task<ServerHello> GreetAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
+    public static async Task<ServerHello> HandshakeAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
     {
         Socket? plain = (stream as NetworkStream)?.Socket;
         byte[] buffer = new byte[Handshake.HelloBytesMax];
@@ -137,7 +137,7 @@ internal static class TcpSockets
 }
 
 /// <summary>An outgoing connection, and the node's response to its handshake.</summary>
-internal sealed record GreetedConnection(Socket Socket, ServerHello Answer)
+internal sealed record EstablishedConnection(Socket Socket, ServerHello Answer)
 {
     /// <summary>The stream that carries the frames, with or without TLS. It owns the socket.</summary>
     public required Stream Stream { get; init; }

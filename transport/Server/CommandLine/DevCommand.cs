@@ -68,11 +68,11 @@ internal sealed class DevCommand(Terminal terminal)
         {
             Describe = mistake => $"dengine: dev cannot listen on {mistake.Found}. "
                 + "Choose another address with --listen HOST:PORT, or --listen 0 for any free port",
-            Greeting = () => Greeting(member.Address),
+            ReadyMessage = () => Handshake(member.Address),
         }.RunAsync().ConfigureAwait(false);
     }
 
-    private static string Greeting(string address)
+    private static string Handshake(string address)
     {
         string endpoints = address == AddressDefault ? "" : $" -e {address}";
         return $$"""

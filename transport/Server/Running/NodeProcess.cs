@@ -30,7 +30,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     public Func<ConfigurationMistake, string> Describe { get; init; } = mistake => mistake.ToString();
 
     /// <summary>Produces the text that is printed when the node first becomes ready. If null, nothing is printed.</summary>
-    public Func<string>? Greeting { get; init; }
+    public Func<string>? ReadyMessage { get; init; }
 
     /// <summary>
     /// The sockets on which the node listens when it runs under the name etcd, instead of the addresses in the options. The node then writes no log file. If
@@ -105,8 +105,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         Task<Task> ending = Task.WhenAny(signal.Arrived, _fatal.Task);
         ServiceNotifier? manager = ServiceNotifier.FromEnvironment(terminal.Variable, log);
         if (manager is not null) await manager.ReportStartAsync(engine, ending).ConfigureAwait(false);
-        if (Greeting is not null && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
-            terminal.Out.WriteLine(Greeting());
+        if (ReadyMessage is not null && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
+            terminal.Out.WriteLine(ReadyMessage());
         Task ended = await ending.ConfigureAwait(false);
         manager?.ReportStop();
         if (ended == _fatal.Task)

@@ -17,7 +17,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     private readonly AsyncSignal<TThreads> _work = new();
     private SendBuffer _pending = new();
     private SendBuffer _sending = new();
-    private int _greeting;
+    private int _handshake;
     private volatile bool _isOpen;
     private bool _isUnflushed;
     private long _dropped;
@@ -36,11 +36,11 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     }
 
     /// <summary>The sequence number of the handshake that is currently required. The sending task reads it before it reads the handshake's contents.</summary>
-    public int Greeting
+    public int HandshakeNumber
     {
         get
         {
-            using (_gate.Hold()) return _greeting;
+            using (_gate.Hold()) return _handshake;
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     {
         using (_gate.Hold())
         {
-            _greeting++;
+            _handshake++;
             _isOpen = false;
             _pending.Clear();
         }
@@ -66,7 +66,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         using (_gate.Hold())
         {
             _pending.Clear();
-            return _isOpen = greeting == _greeting;
+            return _isOpen = greeting == _handshake;
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _stopping = new();
     private readonly TransportOptions _options;
     private readonly ITransportObserver? _observer;
-    private readonly Action<NodeId, DirectoryStamp>? _onGreeting;
+    private readonly Action<NodeId, DirectoryStamp>? _onHandshake;
     private readonly FrameExchange<RealThreads> _frames;
     private readonly SilenceWatch _watch;
     private readonly SemaphoreSlim _nudge = new(0, 1);
@@ -50,7 +50,7 @@ internal sealed class PeerLink
         _hello = hello;
         _options = options;
         _observer = observer;
-        _onGreeting = onGreeting;
+        _onHandshake = onGreeting;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
         _watch = new SilenceWatch(hello.Role == ConnectionRole.Heartbeats);
     }
@@ -208,15 +208,15 @@ internal sealed class PeerLink
     private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellationToken)
     {
         bool accepted = false;
-        int greeting = _frames.Greeting;
+        int greeting = _frames.HandshakeNumber;
         _silence = null;
         try
         {
-            GreetedConnection greeted = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
+            EstablishedConnection greeted = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
             ServerHello answer = greeted.Answer;
             using (greeted.Stream)
             {
-                if (answer.Node == Peer && answer.ClusterId == _hello.ClusterId) _onGreeting?.Invoke(Peer, answer.Directory);
+                if (answer.Node == Peer && answer.ClusterId == _hello.ClusterId) _onHandshake?.Invoke(Peer, answer.Directory);
                 accepted = answer.Status == HandshakeStatus.Ok;
                 if (!accepted)
                 {
@@ -236,7 +236,7 @@ internal sealed class PeerLink
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting)
+            if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == greeting)
                 ReportLost(accepted, _silence ?? TcpSockets.ReasonOf(error), isSlowLookup: error is SlowLookupException);
         }
         finally
@@ -286,7 +286,7 @@ internal sealed class PeerLink
             if (Poller.IsOnLoop) await Task.Yield();
         }
 
-        if (!cancellationToken.IsCancellationRequested && _frames.Greeting == greeting) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
+        if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == greeting) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
     }
 
     private async Task CloseIfSilentAsync(Stream stream, PeriodicTimer ticks)

@@ -219,7 +219,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>
     /// Posts the directory stamp that a peer sent in its handshake. It is dropped if the inbox is full, because peers repeat their handshakes. Thread-safe.
     /// </summary>
-    public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostGreeting(from, sender);
+    public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostHandshake(from, sender);
 
     /// <inheritdoc cref="Poller.Adopt"/>
     internal Stream Adopt(Stream stream, bool isPeer) => _poller?.Adopt(stream, isPeer) ?? stream;
