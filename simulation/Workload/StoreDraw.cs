@@ -38,7 +38,7 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
         {
             Txn drawn = Transaction(writes: true, depth: 0);
             Txn named = Txn.If([Txn.Absent(name), .. drawn.Conditions]).Then(drawn.Success).Else(drawn.Failure);
-            if (TxnRules.ForLog.MistakeOf(named) is null) return new StoreCommand.Transact(named);
+            if (TxnRules.ForLog.Validate(named) is null) return new StoreCommand.Transact(named);
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class ConnectionString
     ];
 
     private readonly List<NodeAddress> _endpoints = [];
-    private readonly List<string> _mistakes = [];
+    private readonly List<string> _errors = [];
     private DEngineClientOptions _options = new() { Endpoints = [] };
     private bool _hasEndpoint;
     private bool _hasTlsEndpoint;
@@ -122,16 +122,16 @@ internal sealed class ConnectionString
         bool followsPassword = false;
         foreach (string part in Split(text))
         {
-            (int mistakes, string? password) = (_mistakes.Count, _options.Password);
+            (int mistakes, string? password) = (_errors.Count, _options.Password);
             if (AsOption(part) is var (name, value))
                 Set(name, value, place);
             else if (!skipsEndpoints)
                 AddEndpoint(part, place);
 
             // Text after a password may be the rest of the password, so keep it out of the error.
-            if (followsPassword && _mistakes.Count > mistakes)
+            if (followsPassword && _errors.Count > mistakes)
             {
-                _mistakes.RemoveAt(mistakes);
+                _errors.RemoveAt(mistakes);
                 Report(place, "found invalid text after the password, which cannot contain ',' or ';' here, allowed: endpoints and options; "
                     + "write these characters as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
             }
@@ -158,9 +158,9 @@ internal sealed class ConnectionString
     public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
     {
         if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or a comma-separated list of them");
-        mistakes = _mistakes;
+        mistakes = _errors;
         if (_hasTlsEndpoint) _options = _options with { UseTls = true };
-        options = _mistakes.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;
+        options = _errors.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;
         return options is not null;
     }
 
@@ -177,7 +177,7 @@ internal sealed class ConnectionString
             _endpoints.Add(address);
     }
 
-    private void Report(string place, string mistake) => _mistakes.Add(place.Length == 0 ? mistake : $"{place}: {mistake}");
+    private void Report(string place, string mistake) => _errors.Add(place.Length == 0 ? mistake : $"{place}: {mistake}");
 
     private static Option? Find(string name)
     {

@@ -39,7 +39,7 @@ public sealed partial class DEngineClient
     private static void CheckLogin(DEngineClientOptions options)
     {
         string? mistake = options.User is null ? (options.Password is null ? null : "A password requires a user name.")
-            : AccessFields.MistakeOfName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
+            : AccessFields.ValidateName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
                 ? $"The password must be 1 to {PasswordHash.PasswordBytesMax} bytes long. To authenticate with a client certificate, omit both the user "
                     + "name and the password."
                 : PasswordText.CanBeEncoded(options.Password!) ? null : "The password cannot be encoded as UTF-8: it has an unpaired surrogate.");

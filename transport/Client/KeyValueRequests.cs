@@ -38,7 +38,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int o
 
     public void CheckKey(ReadOnlySpan<byte> key)
     {
-        if (Rules.MistakeOfKey(key.Length) is { } mistake) throw mistake.ToException();
+        if (Rules.ValidateKey(key.Length) is { } mistake) throw mistake.ToException();
     }
 
     public void CheckScan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit)
@@ -51,7 +51,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int o
 
     private void CheckValue(ReadOnlySpan<byte> value)
     {
-        if (Rules.MistakeOfValue(value.Length) is { } mistake) throw mistake.ToException();
+        if (Rules.ValidateValue(value.Length) is { } mistake) throw mistake.ToException();
     }
 
     private static CommandBuffer Encode(in KeyValueCommand command)

@@ -12,13 +12,13 @@ namespace DEngine.Core.Service;
 internal sealed class RequestLimits(TxnRules rules)
 {
     /// <summary>Returns the reason why a query from the network is rejected, or null if it is valid.</summary>
-    public RequestMistake? MistakeOf(StoreQuery query) => query switch
+    public RequestError? ErrorOf(StoreQuery query) => query switch
     {
         StoreQuery.Ranges ranges when ranges.Queries.Count > rules.PartsMax =>
-            new(MistakeKind.TooManyOperations, $"A query can have at most {rules.PartsMax} ranges."),
-        StoreQuery.Ranges ranges => ranges.Queries.Select(range => rules.MistakeOf(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
-        StoreQuery.Evaluate evaluate => rules.MistakeOf(evaluate.Transaction),
-        StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => rules.MistakeOfKey(after.Length),
+            new(RequestErrorKind.TooManyOperations, $"A query can have at most {rules.PartsMax} ranges."),
+        StoreQuery.Ranges ranges => ranges.Queries.Select(range => rules.Validate(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
+        StoreQuery.Evaluate evaluate => rules.Validate(evaluate.Transaction),
+        StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => rules.ValidateKey(after.Length),
         _ => null,
     };
 
@@ -51,20 +51,20 @@ internal sealed class RequestLimits(TxnRules rules)
         if (envelope.Closes) return null;
         if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return CallerMark.IsIn(envelope.Command) ? Rejection.Unreadable : RejectionOfCall(named);
         if (AccessCommand.IsIn(envelope.Command))
-            return AccessCommand.TryRead(envelope.Command) is not { } change ? Rejection.Unreadable : change.NamesKeys ? Reject(rules.MistakeOf(change.Keys)) : null;
+            return AccessCommand.TryRead(envelope.Command) is not { } change ? Rejection.Unreadable : change.NamesKeys ? Reject(rules.Validate(change.Keys)) : null;
         if (StoreCommand.IsIn(envelope.Command)) return RejectionOfStoreCommand(envelope.Command);
         if (!KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)) return Rejection.Unreadable;
-        return Reject((command.Key.IsEmpty ? null : rules.MistakeOfKey(command.Key.Length)) ?? rules.MistakeOfValue(Math.Max(command.Value.Length, command.Expected.Length)));
+        return Reject((command.Key.IsEmpty ? null : rules.ValidateKey(command.Key.Length)) ?? rules.ValidateValue(Math.Max(command.Value.Length, command.Expected.Length)));
     }
 
-    private static Rejection? Reject(RequestMistake? mistake) => mistake is null ? null : Rejection.BeyondLimits(mistake.Message);
+    private static Rejection? Reject(RequestError? mistake) => mistake is null ? null : Rejection.BeyondLimits(mistake.Message);
 
     /// <summary>
     /// Accepts only a remote call. The other kinds of <see cref="ServiceCommand"/> are exempt from permission checks, so only a node may write them.
     /// </summary>
     private Rejection? RejectionOfCall(ReadOnlySpan<byte> named) =>
         NamePrefix.IsValid(NamePrefix.NameIn(named)) && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call { IsRemote: true } call
-            ? Reject(rules.MistakeOfValue(call.Json.Length)) : Rejection.Unreadable;
+            ? Reject(rules.ValidateValue(call.Json.Length)) : Rejection.Unreadable;
 
     private Rejection? RejectionOfStoreCommand(ReadOnlySpan<byte> command) => command.Length > rules.TransactionBytesMax
         ? Rejection.BeyondLimits($"The request has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed (raft.limits).")
@@ -73,7 +73,7 @@ internal sealed class RequestLimits(TxnRules rules)
     private Rejection? RejectionOf(StoreCommand? command) => command switch
     {
         null or StoreCommand.Maintain => Rejection.Unreadable,
-        StoreCommand.Transact transact => Reject(rules.MistakeOfShape(transact.Transaction)),
+        StoreCommand.Transact transact => Reject(rules.ValidateShape(transact.Transaction)),
         _ => null,
     };
 }

@@ -74,11 +74,11 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
     public bool NamesService => Action is AccessAction.GrantServicePermission or AccessAction.RevokeServicePermission;
 
     /// <summary>The reason why the command can never succeed, or null if it is valid.</summary>
-    public string? Mistake =>
-        (NamesUser ? AccessFields.MistakeOfName("user", User) : null) ?? (NamesRole ? AccessFields.MistakeOfName("role", Role) : null)
+    public string? ValidationError =>
+        (NamesUser ? AccessFields.ValidateName("user", User) : null) ?? (NamesRole ? AccessFields.ValidateName("role", Role) : null)
         ?? (NamesKeys && (Keys.IsSingleKey ? Keys.Start.IsEmpty : !Keys.Contains(Keys.Start.Span)) ? "The permission's key range is empty." : null)
         ?? (Action == AccessAction.GrantPermission && Access is < KeyAccess.Read or > KeyAccess.ReadWrite ? "A permission must be read, write or both." : null)
-        ?? (!NamesService ? null : Action == AccessAction.GrantServicePermission ? Service.Mistake : Service.MistakeOfNames);
+        ?? (!NamesService ? null : Action == AccessAction.GrantServicePermission ? Service.ValidationError : Service.NameValidationError);
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];
 
@@ -87,7 +87,7 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
         command is [Kind, (byte)AccessAction.GrantServicePermission or (byte)AccessAction.RevokeServicePermission, ..];
 
     /// <summary>
-    /// Parses a command. For any input, it returns either a command without a <see cref="Mistake"/> or null, and never throws. The result owns its bytes.
+    /// Parses a command. For any input, it returns either a command without a <see cref="ValidationError"/> or null, and never throws. The result owns its bytes.
     /// </summary>
     public static AccessCommand? TryRead(ReadOnlySpan<byte> bytes)
     {
@@ -100,7 +100,7 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
             Access = (KeyAccess)fields.Byte((byte)KeyAccess.ReadWrite),
             Service = IsOfService(bytes) ? fields.ServicePermission() : null,
         };
-        return fields.IsComplete && command.Mistake is null ? command : null;
+        return fields.IsComplete && command.ValidationError is null ? command : null;
     }
 
     public CommandBuffer Encode()

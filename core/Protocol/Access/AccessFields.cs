@@ -20,7 +20,7 @@ internal static class AccessFields
     /// <summary>The tag that begins a role's permission on a service. A key range begins with 0 or 1.</summary>
     private const byte ServiceTag = 2;
 
-    public static string? MistakeOfName(string what, string name) =>
+    public static string? ValidateName(string what, string name) =>
         !string.IsNullOrEmpty(name) && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Any(static sign => char.IsControl(sign) || sign == '\uFFFD')
             && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
             ? null
@@ -78,7 +78,7 @@ internal static class AccessFields
             else ofKeys.Add(new KeyPermission(fields.Range(), (KeyAccess)fields.Byte((byte)KeyAccess.ReadWrite)));
         }
 
-        fields.Require(ofServices.TrueForAll(static permission => permission.Mistake is null));
+        fields.Require(ofServices.TrueForAll(static permission => permission.ValidationError is null));
         return new StoreRole(name, ofKeys.ToArray()) { ServicePermissions = ofServices.ToArray() };
     }
 }

@@ -49,11 +49,11 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
         string.CompareOrdinal(left.Service, right.Service) is not 0 and var byService ? byService : StringComparer.OrdinalIgnoreCase.Compare(left.Message, right.Message));
 
     /// <summary>The reason why the service name or message name is invalid, or null if both are valid.</summary>
-    internal string? MistakeOfNames => NamePrefix.IsValid(Service) && (Message.Length == 0 || NamePrefix.IsValid(Message)) ? null
+    internal string? NameValidationError => NamePrefix.IsValid(Service) && (Message.Length == 0 || NamePrefix.IsValid(Message)) ? null
         : $"A service or message name must be 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.";
 
     /// <summary>The reason why the permission cannot be granted, or null if it can.</summary>
-    internal string? Mistake => MistakeOfNames
+    internal string? ValidationError => NameValidationError
         ?? (Access is <= ServiceAccess.None or > ServiceAccess.All
             ? "A service permission must be one or more of commands, queries, events and inspect."
             : null)
@@ -71,6 +71,6 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
         if (NamePrefix.After(named) is not [(byte)ServiceCommandKind.RemoteCall, > 0 and <= NamePrefix.NameLengthMax and var length, .. var rest] || rest.Length < length)
             return null;
         var needed = new ServicePermission(NamePrefix.NameIn(named), ServiceAccess.Commands, Encoding.ASCII.GetString(rest[..length]));
-        return needed.MistakeOfNames is null ? needed : null;
+        return needed.NameValidationError is null ? needed : null;
     }
 }

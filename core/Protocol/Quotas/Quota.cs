@@ -32,10 +32,10 @@ internal sealed record Quota(QuotaKind Kind, string Name)
     public bool HasLimit => (RequestsPerSecond ?? Leases ?? Bytes ?? Keys) is not null;
 
     /// <summary>A message that explains why the quota is invalid, or null if it is valid.</summary>
-    public string? Mistake => Kind == QuotaKind.User
-        ? AccessFields.MistakeOfName("user", Name) ?? ((Bytes ?? Keys) is not null ? "Byte and key limits apply only to a prefix, not to a user." : null)
+    public string? ValidationError => Kind == QuotaKind.User
+        ? AccessFields.ValidateName("user", Name) ?? ((Bytes ?? Keys) is not null ? "Byte and key limits apply only to a prefix, not to a user." : null)
             ?? (RequestsPerSecond < 1 ? "A rate limit must be at least 1 request per second." : null)
-        : Name.Length > 0 && AccessFields.MistakeOfName("prefix", Name) is not null
+        : Name.Length > 0 && AccessFields.ValidateName("prefix", Name) is not null
             ? $"The prefix of a quota must be at most {AccessFields.NameBytesMax} bytes of text without control characters."
         : (RequestsPerSecond ?? Leases) is not null ? "Request and lease limits apply only to a user, not to a prefix." : null;
 
@@ -45,7 +45,7 @@ internal sealed record Quota(QuotaKind Kind, string Name)
         var quota = new Quota((QuotaKind)fields.Byte((byte)QuotaKind.Prefix), fields.Name());
         FieldFlags isSet = fields.Flags(4);
         quota = quota with { RequestsPerSecond = Limit(0), Leases = Limit(1), Bytes = Limit(2), Keys = Limit(3) };
-        fields.Require(quota.Mistake is null);
+        fields.Require(quota.ValidationError is null);
         return quota;
 
         long? Limit(int place) => isSet[place] ? fields.Number(min: 0) : null;

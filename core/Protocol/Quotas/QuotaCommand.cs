@@ -14,7 +14,7 @@ internal static class QuotaCommand
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];
 
-    /// <summary>Parses the command. Returns a quota that has no <see cref="Quota.Mistake"/>, or null if the bytes are invalid. Never throws.</summary>
+    /// <summary>Parses the command. Returns a quota that has no <see cref="Quota.ValidationError"/>, or null if the bytes are invalid. Never throws.</summary>
     public static Quota? TryRead(ReadOnlySpan<byte> command)
     {
         if (!IsIn(command)) return null;

@@ -51,7 +51,7 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
         if (happened is OrderAnswered { Order.Kind: OrderKind.Transfer or OrderKind.StepDown, Answer.Status: OrderStatus.Done } && _raft.IsLeader)
             _suspended = (_term, now + (options.PreferenceSuspension / 2));
         if (happened is not MovingToPreferredLeader { Target: var target }) return;
-        if (_raft.IsLeader && FindMistake(target, now) is { } mistake)
+        if (_raft.IsLeader && FindError(target, now) is { } mistake)
             throw new ViolationException($"PREF {node.Id} moves leadership to {target} in term {_raft.Term}, {mistake}");
         (_target, _attempts) = (target, (_attempts.Count + 1, now));
     }
@@ -64,7 +64,7 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
         return true;
     }
 
-    private string? FindMistake(NodeId target, TimeSpan now)
+    private string? FindError(NodeId target, TimeSpan now)
     {
         if (!options.PreferredLeaders.Contains(target) || options.PreferredLeaders.Contains(node.Id)) return "against its list";
         if (_raft.Membership.Find(target) is not { IsVoter: true, IsWitness: false }) return "which cannot lead";

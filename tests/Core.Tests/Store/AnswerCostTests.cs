@@ -120,7 +120,7 @@ public sealed class AnswerCostTests
         {
             Txn transaction = If().Then(Branch(2)).Else(Branch(1));
             bool conflicts = RunsOf(transaction).Any(run => run.OfType<PutOperation>().Any(put => run.Any(other => other != put && Writes(other, put))));
-            Assert.Equal(conflicts, TxnRules.ForLog.MistakeOf(transaction) is { Kind: MistakeKind.DuplicateKey });
+            Assert.Equal(conflicts, TxnRules.ForLog.Validate(transaction) is { Kind: RequestErrorKind.DuplicateKey });
             refused += conflicts ? 1 : 0;
         }
 

@@ -80,10 +80,10 @@ public sealed class TransactionTests
     public void A_key_changes_once_in_a_branch_and_branches_exclude_each_other()
     {
         Txn either = If().Then(Put("a", "1")).Else(Put("a", "2"));
-        Assert.All([either, Do(Delete("a"), Delete(KeyRange.All)), Do(either, Put("b", ""))], allowed => Assert.Null(Rules.MistakeOf(allowed)));
+        Assert.All([either, Do(Delete("a"), Delete(KeyRange.All)), Do(either, Put("b", ""))], allowed => Assert.Null(Rules.Validate(allowed)));
         Assert.All(
             [Do(Put("a", ""), Put("a", "")), Do(Delete(KeyRange.All), Put("a", "")), Do(either, Delete("a")), Do(Do().Else(Put("a", "")), Do(Delete("a")))],
-            twice => Assert.Equal(MistakeKind.DuplicateKey, Rules.MistakeOf(twice)?.Kind));
+            twice => Assert.Equal(RequestErrorKind.DuplicateKey, Rules.Validate(twice)?.Kind));
     }
 
     [Fact]
@@ -96,10 +96,10 @@ public sealed class TransactionTests
             deep, Do(Enumerable.Repeat(Get("a"), 129)), Do(Enumerable.Repeat(Do(Enumerable.Repeat(Get("a"), 30)), 30)), Do(Put("", "")),
             Do(Put("a", "", new() { TimeToLive = TimeSpan.FromMilliseconds(1) })), Do(Put("a", "", new() { Lease = 1, KeepLease = true })),
         ];
-        Assert.All(refused, transaction => Assert.NotNull(Rules.MistakeOf(transaction)));
+        Assert.All(refused, transaction => Assert.NotNull(Rules.Validate(transaction)));
         Assert.All(refused, transaction => Assert.Null(StoreReply.TryRead(_store.Apply(new StoreCommand.Transact(transaction).Encode().Span))));
-        Assert.All([TimeSpan.Zero, TimeSpan.FromSeconds(-1), TimeSpan.MaxValue], timeToLive => Assert.NotNull(TxnRules.MistakeOf(timeToLive)));
-        Assert.Equal(MistakeKind.TooLarge, Rules.MistakeOf(If(Value("a").Is("nine bytes")))?.Kind);
+        Assert.All([TimeSpan.Zero, TimeSpan.FromSeconds(-1), TimeSpan.MaxValue], timeToLive => Assert.NotNull(TxnRules.Validate(timeToLive)));
+        Assert.Equal(RequestErrorKind.TooLarge, Rules.Validate(If(Value("a").Is("nine bytes")))?.Kind);
     }
 
     [Fact]

@@ -49,13 +49,13 @@ internal static partial class EtcdErrors
 
     public static RpcException InvalidAuthManagement() => Invalid("invalid auth management");
 
-    public static RpcException Of(RequestMistake mistake) => mistake.Kind switch
+    public static RpcException Of(RequestError mistake) => mistake.Kind switch
     {
-        MistakeKind.EmptyKey => Invalid("key is not provided"),
-        MistakeKind.TooLarge => TooLarge(),
-        MistakeKind.TooManyOperations => TooManyOperations(),
-        MistakeKind.DuplicateKey => Invalid("duplicate key given in txn request"),
-        MistakeKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
+        RequestErrorKind.EmptyKey => Invalid("key is not provided"),
+        RequestErrorKind.TooLarge => TooLarge(),
+        RequestErrorKind.TooManyOperations => TooManyOperations(),
+        RequestErrorKind.DuplicateKey => Invalid("duplicate key given in txn request"),
+        RequestErrorKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
         _ => Own(StatusCode.InvalidArgument, mistake.Message),
     };
 

@@ -83,7 +83,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         : "To grant access to keys, run `dengine role grant-permission`.";
 
     /// <summary>Returns advice on how to grant the permission. Invalid names are left out, because the reader may paste the command into a shell.</summary>
-    private static string RemedyOf(ServicePermission needed) => needed.MistakeOfNames
+    private static string RemedyOf(ServicePermission needed) => needed.NameValidationError
         ?? $"To grant access, run `dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}"
             + $"{(needed.Message.Length > 0 ? $" --message {needed.Message}" : "")}`.";
 

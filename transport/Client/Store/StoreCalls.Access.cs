@@ -13,13 +13,13 @@ internal sealed partial class StoreCalls
     public async Call<AccessView> GetAccessAsync(AccessQueryKind question, string name, CancellationToken cancellationToken)
     {
         // A name that no user or role can have would not fit on the wire.
-        var query = new StoreQuery.Users(question, AccessFields.MistakeOfName("user", name) is null ? name : "");
+        var query = new StoreQuery.Users(question, AccessFields.ValidateName("user", name) is null ? name : "");
         return (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken)).Access!;
     }
 
     public async Call<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
     {
-        if (command.NamesKeys) ThrowIf(rules.MistakeOf(command.Keys));
+        if (command.NamesKeys) ThrowIf(rules.Validate(command.Keys));
         if (!command.NamesService) return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
 
         // Below the required feature level, a release before 0.5 rejects the command as malformed, or its store replies that the command is invalid.

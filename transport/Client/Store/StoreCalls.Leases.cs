@@ -20,7 +20,7 @@ internal sealed partial class StoreCalls
 
     public async Call<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
     {
-        ThrowIf(TxnRules.MistakeOf(timeToLive));
+        ThrowIf(TxnRules.Validate(timeToLive));
         long timeToLiveMs = TxnCodec.Milliseconds(timeToLive);
         StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken);
         return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0, Origin = new(channel) };

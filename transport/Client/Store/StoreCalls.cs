@@ -31,7 +31,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         options ??= RangeOptions.Default;
-        ThrowIf(rules.MistakeOf(keys) ?? TxnRules.MistakeOf(options));
+        ThrowIf(rules.Validate(keys) ?? TxnRules.Validate(options));
         var query = new StoreQuery.Ranges([new RangeQuery(keys, options)]) { Memory = memory };
         return (await QueryAsync(query, options.Consistency, cancellationToken)).Pages[0];
     }
@@ -43,7 +43,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        ThrowIf(rules.MistakeOf(transaction));
+        ThrowIf(rules.Validate(transaction));
         CommandBuffer command = new StoreCommand.Transact(transaction).Encode();
         if (command.Length > rules.TransactionBytesMax)
             throw new InvalidRequestException($"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
@@ -88,7 +88,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options, CancellationToken cancellationToken)
     {
         options ??= new KeyWatchOptions();
-        ThrowIf(rules.MistakeOf(keys));
+        ThrowIf(rules.Validate(keys));
         if (options.FromRevision < 0)
             throw new InvalidRequestException($"The watch's start revision must be 1 or greater, or 0 to watch from now, not {options.FromRevision}.");
         if (!keys.End.IsEmpty && !keys.Contains(keys.Start.Span))
@@ -98,7 +98,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return channel.WatchAsync(new WatchRequest(keys.Copy(), options), cancellationToken);
     }
 
-    private static void ThrowIf(RequestMistake? mistake)
+    private static void ThrowIf(RequestError? mistake)
     {
         if (mistake is not null) throw mistake.ToException();
     }

@@ -45,7 +45,7 @@ internal static class DEngineCommandLine
         if (parsed.Action is ParseErrorAction && arguments.Any(argument => bool.TryParse(argument, out _))
             && Parse(arguments, terminal, flagsTakeValues: false) is { Action: not ParseErrorAction } plain)
             parsed = plain;
-        if (ArgumentMistakes.Of(parsed, arguments) is { Count: > 0 } mistakes)
+        if (ArgumentErrors.Of(parsed, arguments) is { Count: > 0 } mistakes)
         {
             foreach (string mistake in mistakes)
                 terminal.Warn(mistake);

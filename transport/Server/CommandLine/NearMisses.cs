@@ -37,7 +37,7 @@ internal static class NearMisses
     /// <summary>
     /// Returns the error for an unknown command. Returns null if the first words name a command, or if an option comes before the end of the command's name.
     /// </summary>
-    public static string? MistakeOf(Command root, IReadOnlyList<string> arguments)
+    public static string? ErrorOf(Command root, IReadOnlyList<string> arguments)
     {
         (Command command, string path) = (root, "");
         foreach (string word in arguments.TakeWhile(static word => word is not (['-', ..] or "/h" or "/?")))

@@ -44,7 +44,7 @@ internal abstract record StoreCommand
             CompactKind => new Compact(fields.Number(min: 1)),
             _ => new Maintain(fields.Number(min: 0), fields.Number(min: 0)),
         };
-        return fields.IsComplete && (command is not Transact transact || TxnRules.ForLog.MistakeOf(transact.Transaction) is null) ? command : null;
+        return fields.IsComplete && (command is not Transact transact || TxnRules.ForLog.Validate(transact.Transaction) is null) ? command : null;
     }
 
     public CommandBuffer Encode()

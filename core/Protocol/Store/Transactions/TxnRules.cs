@@ -5,12 +5,12 @@ namespace DEngine.Protocol.KeyValue;
 /// <summary>Describes why a request is invalid, regardless of the store's contents.</summary>
 /// <param name="Kind">The kind of error, for front ends that have their own messages.</param>
 /// <param name="Message">The human-readable message.</param>
-internal sealed record RequestMistake(MistakeKind Kind, string Message)
+internal sealed record RequestError(RequestErrorKind Kind, string Message)
 {
-    public InvalidRequestException ToException() => new(Message, Kind == MistakeKind.TooLarge ? ErrorCodes.TooLarge : ErrorCodes.InvalidRequest);
+    public InvalidRequestException ToException() => new(Message, Kind == RequestErrorKind.TooLarge ? ErrorCodes.TooLarge : ErrorCodes.InvalidRequest);
 }
 
-internal enum MistakeKind
+internal enum RequestErrorKind
 {
     EmptyKey,
     TooLarge,
@@ -41,80 +41,80 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     /// <summary>The maximum size of an encoded transaction. The largest compare-and-swap has the same size, so it fits in a frame.</summary>
     public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesLeast, keyBytesMax + (2L * valueBytesMax));
 
-    public static RequestMistake? MistakeOf(TimeSpan timeToLive) =>
+    public static RequestError? Validate(TimeSpan timeToLive) =>
         timeToLive >= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin) && timeToLive <= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMax)
             ? null
-            : new(MistakeKind.TimeToLive, string.Create(
+            : new(RequestErrorKind.TimeToLive, string.Create(
                 CultureInfo.InvariantCulture, $"The TTL must be 0.1 to 9000000000 seconds, not {timeToLive.TotalSeconds}."));
 
-    public static RequestMistake? MistakeOf(RangeOptions options) => options switch
+    public static RequestError? Validate(RangeOptions options) => options switch
     {
         { Limit: < 1 or > StoreLimits.PageEntriesMax } =>
-            new(MistakeKind.Option, $"The limit of a range must be 1 to {StoreLimits.PageEntriesMax}, not {options.Limit}."),
-        { OrderBy: > RangeOrder.Value } => new(MistakeKind.Option, $"A range cannot be ordered by {options.OrderBy}."),
+            new(RequestErrorKind.Option, $"The limit of a range must be 1 to {StoreLimits.PageEntriesMax}, not {options.Limit}."),
+        { OrderBy: > RangeOrder.Value } => new(RequestErrorKind.Option, $"A range cannot be ordered by {options.OrderBy}."),
         _ when (options.Revision | options.MinRevision | options.MaxRevision | options.MinCreateRevision | options.MaxCreateRevision) < 0 =>
-            new(MistakeKind.Option, "A revision must not be negative."),
+            new(RequestErrorKind.Option, "A revision must not be negative."),
         _ => null,
     };
 
     /// <summary>Returns whether a command that <see cref="ForLog"/> accepts is a transaction that is too long for releases before 0.5.</summary>
-    public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.MistakeOfShape(transact.Transaction) is not null;
+    public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.ValidateShape(transact.Transaction) is not null;
 
-    public RequestMistake? MistakeOf(Txn transaction) => MistakeOfShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
-        : new(MistakeKind.DuplicateKey, "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
+    public RequestError? Validate(Txn transaction) => ValidateShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
+        : new(RequestErrorKind.DuplicateKey, "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
 
     /// <summary>Runs all checks except the one for a key that is written twice, which a parsed transaction has already passed.</summary>
-    public RequestMistake? MistakeOfShape(Txn transaction)
+    public RequestError? ValidateShape(Txn transaction)
     {
         int parts = 0;
-        return ShapeMistakeOf(transaction, operationsMax, depth: 1, ref parts);
+        return ShapeErrorOf(transaction, operationsMax, depth: 1, ref parts);
     }
 
     /// <summary>Validates a range. A bound may be one byte longer than a key, because the next page starts at the last key followed by a zero byte.</summary>
-    public RequestMistake? MistakeOf(in KeyRange keys) =>
-        MistakeOfKey(keys.IsSingleKey ? keys.Start.Length : Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1));
+    public RequestError? Validate(in KeyRange keys) =>
+        ValidateKey(keys.IsSingleKey ? keys.Start.Length : Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1));
 
     public bool IsKeyLength(int bytes) => bytes > 0 && bytes <= keyBytesMax;
 
-    public RequestMistake? MistakeOfKey(int bytes) =>
+    public RequestError? ValidateKey(int bytes) =>
         IsKeyLength(bytes) ? null
-        : bytes == 0 ? new(MistakeKind.EmptyKey, "The key must not be empty.")
-        : new(MistakeKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).");
+        : bytes == 0 ? new(RequestErrorKind.EmptyKey, "The key must not be empty.")
+        : new(RequestErrorKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).");
 
-    public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
-        : new(MistakeKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");
+    public RequestError? ValidateValue(int bytes) => bytes <= valueBytesMax ? null
+        : new(RequestErrorKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");
 
-    private RequestMistake? ShapeMistakeOf(Txn transaction, int operationsLeft, int depth, ref int parts)
+    private RequestError? ShapeErrorOf(Txn transaction, int operationsLeft, int depth, ref int parts)
     {
         int longest = Math.Max(transaction.Conditions.Length, Math.Max(transaction.Success.Length, transaction.Failure.Length));
         parts += transaction.Conditions.Length + transaction.Success.Length + transaction.Failure.Length;
-        if (depth > StoreLimits.DepthMax) return new(MistakeKind.TooManyOperations, $"Transactions can be nested at most {StoreLimits.DepthMax} levels deep.");
+        if (depth > StoreLimits.DepthMax) return new(RequestErrorKind.TooManyOperations, $"Transactions can be nested at most {StoreLimits.DepthMax} levels deep.");
         if (longest > operationsLeft || parts > PartsMax)
         {
-            return new(MistakeKind.TooManyOperations,
+            return new(RequestErrorKind.TooManyOperations,
                 $"The transaction has too many operations. It can have at most {operationsMax} conditions, and as many operations in each branch. A nested "
                 + $"transaction can use only what its parent leaves of that limit, and the total must not exceed {PartsMax} (raft.limits.max_txn_ops).");
         }
 
         foreach (TxnCondition condition in transaction.Conditions)
         {
-            if ((MistakeOf(condition.Keys) ?? MistakeOfValue(condition.Value.Length)) is { } mistake) return mistake;
+            if ((Validate(condition.Keys) ?? ValidateValue(condition.Value.Length)) is { } mistake) return mistake;
         }
 
-        return ShapeMistakeOf(transaction.Success, operationsLeft - longest, depth, ref parts)
-            ?? ShapeMistakeOf(transaction.Failure, operationsLeft - longest, depth, ref parts);
+        return ShapeErrorOf(transaction.Success, operationsLeft - longest, depth, ref parts)
+            ?? ShapeErrorOf(transaction.Failure, operationsLeft - longest, depth, ref parts);
     }
 
-    private RequestMistake? ShapeMistakeOf(TxnOperation[] branch, int nestedOperationsMax, int depth, ref int parts)
+    private RequestError? ShapeErrorOf(TxnOperation[] branch, int nestedOperationsMax, int depth, ref int parts)
     {
         foreach (TxnOperation operation in branch)
         {
-            RequestMistake? mistake = operation switch
+            RequestError? mistake = operation switch
             {
-                PutOperation put => MistakeOf(put),
-                DeleteOperation delete => MistakeOf(delete.Keys),
-                GetOperation get => MistakeOf(get.Keys) ?? MistakeOf(get.Options),
-                _ => ShapeMistakeOf((Txn)operation, nestedOperationsMax, depth + 1, ref parts),
+                PutOperation put => Validate(put),
+                DeleteOperation delete => Validate(delete.Keys),
+                GetOperation get => Validate(get.Keys) ?? Validate(get.Options),
+                _ => ShapeErrorOf((Txn)operation, nestedOperationsMax, depth + 1, ref parts),
             };
             if (mistake is not null) return mistake;
         }
@@ -122,12 +122,12 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
         return null;
     }
 
-    private RequestMistake? MistakeOf(PutOperation put) => MistakeOfKey(put.Key.Length) ?? MistakeOfValue(put.Value.Length) ?? put.Options switch
+    private RequestError? Validate(PutOperation put) => ValidateKey(put.Key.Length) ?? ValidateValue(put.Value.Length) ?? put.Options switch
     {
-        { KeepValue: true } when !put.Value.IsEmpty => new(MistakeKind.Option, "A put that keeps the key's current value must specify an empty value."),
+        { KeepValue: true } when !put.Value.IsEmpty => new(RequestErrorKind.Option, "A put that keeps the key's current value must specify an empty value."),
         { Lease: not 0, TimeToLive: not null } or { KeepLease: true } and not { Lease: 0, TimeToLive: null } =>
-            new(MistakeKind.Option, "A put can specify only one of these options: a lease, a TTL, or keeping the key's current lease."),
-        { TimeToLive: { } timeToLive } => MistakeOf(timeToLive),
+            new(RequestErrorKind.Option, "A put can specify only one of these options: a lease, a TTL, or keeping the key's current lease."),
+        { TimeToLive: { } timeToLive } => Validate(timeToLive),
         _ => null,
     };
 }

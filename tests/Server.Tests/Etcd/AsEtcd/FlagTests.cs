@@ -44,7 +44,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--auto-compaction-retention=1d", "hours, or a duration")]
     [InlineData("--log-outputs=etcd.log", "redirect the output")]
     public void What_cannot_be_honoured_is_refused_by_name(string line, string text) =>
-        Assert.Contains(Read(line).Given.Mistakes, mistake => mistake.Contains(text, StringComparison.Ordinal));
+        Assert.Contains(Read(line).Given.Errors, mistake => mistake.Contains(text, StringComparison.Ordinal));
 
     [Theory]
     [InlineData("--enable-v2=false --auto-tls=0 --proxy off --wal-dir= --auth-token simple --tls-min-version=TLS1.2")]
@@ -55,7 +55,7 @@ public sealed partial class FlagTests : IDisposable
     {
         (EtcdArguments given, EtcdSettings settings) = Read(line);
 
-        Assert.Empty(given.Mistakes);
+        Assert.Empty(given.Errors);
         Assert.Empty(ConfigurationLoader.Check(settings.Options).Mistakes);
     }
 
@@ -119,7 +119,7 @@ public sealed partial class FlagTests : IDisposable
         });
         EtcdSettings settings = new(given);
 
-        Assert.Empty(given.Mistakes);
+        Assert.Empty(given.Errors);
         Assert.Equal(["ETCD_VERSION"], given.UnknownVariables);
         Assert.Equal((Path.GetFullPath("flag.etcd"), 5000), (settings.Options.Cluster.DbRootDir, settings.Options.Watch.HeartbeatIntervalMs));
         Assert.Equal("http://localhost:2379", Assert.Single(settings.ClientUrls).ToString());

@@ -66,7 +66,7 @@ internal sealed class JsonFields : NamedFields
         : throw Invalid($"{PathOf(name)} must be a list");
 
     /// <summary>Creates an invalid request error whose message begins with the field's path.</summary>
-    public ApiException Mistake(string name, string what) => Invalid($"{PathOf(name)} {what}");
+    public ApiException InvalidField(string name, string what) => Invalid($"{PathOf(name)} {what}");
 
     protected override bool Has(string name) => _object.TryGetProperty(name, out _);
 

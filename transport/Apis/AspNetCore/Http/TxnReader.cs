@@ -78,21 +78,21 @@ internal static class TxnReader
             "create_revision" => Compare(Txn.CreateRevision(keys), compare, compare.FindNumber("value")),
             "revision" => Compare(Txn.Revision(keys), compare, compare.FindNumber("value")),
             "lease" => Compare(Txn.Lease(keys), compare, compare.FindLease("value")),
-            _ => throw compare.Mistake("target", "must be value, version, create_revision, revision or lease"),
+            _ => throw compare.InvalidField("target", "must be value, version, create_revision, revision or lease"),
         };
     }
 
     private static TxnCondition Compare<T>(TxnField<T> field, JsonFields compare, T? given)
         where T : struct
     {
-        T other = given ?? throw compare.Mistake("value", "is missing");
+        T other = given ?? throw compare.InvalidField("value", "is missing");
         return compare.FindText("op") switch
         {
             "=" => field.Is(other),
             "!=" => field.IsNot(other),
             "<" => field.IsLessThan(other),
             ">" => field.IsGreaterThan(other),
-            _ => throw compare.Mistake("op", "must be =, !=, < or >"),
+            _ => throw compare.InvalidField("op", "must be =, !=, < or >"),
         };
     }
 
@@ -116,8 +116,8 @@ internal static class TxnReader
             KeepValue = put.Flag("keep_value"),
             WithPrevious = put.Flag("previous"),
         };
-        KeyRange key = put.FindKeys() ?? throw put.Mistake("key", "is missing");
-        byte[] value = put.FindValue("value") ?? (options.KeepValue ? [] : throw put.Mistake("value", "is missing"));
+        KeyRange key = put.FindKeys() ?? throw put.InvalidField("key", "is missing");
+        byte[] value = put.FindValue("value") ?? (options.KeepValue ? [] : throw put.InvalidField("value", "is missing"));
         return Txn.Put(key.Start, value, options);
     }
 

@@ -40,7 +40,7 @@ internal sealed class LeaseApi(RequestLimits limits)
         (string? owner, long fromId) = await SmallBody.ReadAsync(context, limits, ["owner", "ownerless", "from"], static body =>
             body.FindText("owner") is var name && body.Flag("ownerless") == name is null
                 ? (name, body.FindLease("from") ?? long.MinValue)
-                : throw body.Mistake("owner", name is null ? "is missing" : "cannot be combined with ownerless")).ConfigureAwait(false);
+                : throw body.InvalidField("owner", name is null ? "is missing" : "cannot be combined with ownerless")).ConfigureAwait(false);
         (int Revoked, long? NextId) piece = await OwnedLeases.RevokePieceAsync(store, Callers.Of(context), owner, fromId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, piece, static (json, piece) =>
         {

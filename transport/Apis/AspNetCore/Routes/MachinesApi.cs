@@ -116,7 +116,7 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         MachineJson.WriteIfAny(json, "migration_problem"u8, machine.MigrationProblem);
     }
 
-    private static string TextIn(JsonFields body, string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");
+    private static string TextIn(JsonFields body, string name) => body.FindText(name) ?? throw body.InvalidField(name, "is missing");
 
     /// <summary>Reads a body that has exactly these fields, all of them strings.</summary>
     private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => ReadAsync(context, names, body => Array.ConvertAll(names, name => TextIn(body, name)));

@@ -56,7 +56,7 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
 
     private static Quota Read(JsonFields body)
     {
-        if (body.IsBase64("key_encoding") == true) throw body.Mistake("key_encoding", "must be utf8: the prefix of a quota is text");
+        if (body.IsBase64("key_encoding") == true) throw body.InvalidField("key_encoding", "must be utf8: the prefix of a quota is text");
         Quota named = (body.FindText("user"), body.FindText("prefix")) switch
         {
             ({ } user, null) => new Quota(QuotaKind.User, user),

@@ -53,7 +53,7 @@ internal sealed class RoleApi(RequestLimits limits)
     {
         return new Change(Required("role"), Required("service"), body.FindText("message"), body.FindText("access"));
 
-        string Required(string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");
+        string Required(string name) => body.FindText(name) ?? throw body.InvalidField(name, "is missing");
     });
 
     private sealed record Change(string Role, string Service, string? Message, string? Access);

@@ -148,7 +148,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             result = await call.Store.CommitAsync(transaction, consistency, scope, context.CancellationToken).ConfigureAwait(false);
         }
-        catch (InvalidRequestException) when (call.Store.Rules.MistakeOf(transaction) is { } mistake)
+        catch (InvalidRequestException) when (call.Store.Rules.Validate(transaction) is { } mistake)
         {
             throw EtcdErrors.Of(mistake);
         }

@@ -27,7 +27,7 @@ internal sealed class ImportedAccess
     public IReadOnlyList<StoreRole> Roles => _state.ViewOf(CallerMark.Trusted).Roles;
 
     /// <summary>Returns why a name is invalid for a user or role, or null if it is valid.</summary>
-    public static string? MistakeOfName(string what, string name) => AccessFields.MistakeOfName(what, name);
+    public static string? ValidateName(string what, string name) => AccessFields.ValidateName(what, name);
 
     public void AddRole(StoreRole role)
     {
@@ -63,7 +63,7 @@ internal sealed class ImportedAccess
 
     private void Apply(AccessCommand command)
     {
-        if (command.Mistake is not null) return;
+        if (command.ValidationError is not null) return;
         if (command.Action == AccessAction.AddUser) _index++;
         _state = _state.After(command, _index, out AccessStatus status);
         if (status == AccessStatus.Full)

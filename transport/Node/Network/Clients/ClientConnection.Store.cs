@@ -71,8 +71,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         if (ServiceRead.IsIn(query)) return OnServiceRead(message, query);
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
-        RequestMistake? mistake = _service.Encoded.MistakeOf(asked);
-        if (mistake is { Kind: not (MistakeKind.TooLarge or MistakeKind.TooManyOperations) }) return false;
+        RequestError? mistake = _service.Encoded.ErrorOf(asked);
+        if (mistake is { Kind: not (RequestErrorKind.TooLarge or RequestErrorKind.TooManyOperations) }) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
@@ -84,7 +84,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     bool IStoreRequestHandler.OnWatch(in ClientWatch message, ReadOnlySpan<byte> request)
     {
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
-        RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
+        RequestError? mistake = _service.Limits.Rules.Validate(asked.Keys);
         _answers.OnRequest();
         var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFace.Native };
         if (mistake is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));

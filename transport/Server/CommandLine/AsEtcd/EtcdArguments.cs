@@ -11,7 +11,7 @@ internal sealed class EtcdArguments
     /// <summary>The given flags, by name. The source is the flag or variable as it was written.</summary>
     private readonly Dictionary<string, (EtcdFlag Flag, string Source, string Value)> _given = [];
 
-    private readonly List<string> _mistakes = [];
+    private readonly List<string> _errors = [];
     private readonly List<string> _unknownVariables = [];
 
     /// <param name="words">The command line. A flag there overrides its environment variable, and a repeated flag uses its last value.</param>
@@ -26,12 +26,12 @@ internal sealed class EtcdArguments
         ReadWords(new Queue<string>(words));
         foreach ((EtcdFlag flag, string source, string value) in _given.Values)
         {
-            if (flag.Treatment == FlagTreatment.Refused && value.Length > 0 && value != flag.Neutral) _mistakes.Add($"{source} is not supported. {flag.Note}");
+            if (flag.Treatment == FlagTreatment.Refused && value.Length > 0 && value != flag.Neutral) _errors.Add($"{source} is not supported. {flag.Note}");
         }
     }
 
     /// <summary>The errors, one line each.</summary>
-    public IReadOnlyList<string> Mistakes => _mistakes;
+    public IReadOnlyList<string> Errors => _errors;
 
     /// <summary>
     /// The ETCD_* variables that match no flag. As in etcd, they are not errors, because scripts and Kubernetes services set variables such as ETCD_PORT for
@@ -47,9 +47,9 @@ internal sealed class EtcdArguments
     /// <summary>Returns the flag or variable as it was written.</summary>
     public string SourceOf(string name) => _given.TryGetValue(Known(name), out var given) ? given.Source : $"--{name}";
 
-    public void Report(string name, string allowed) => _mistakes.Add($"{SourceOf(name)}: found {ScreenText.Quote(this[name] ?? "")}, allowed: {allowed}");
+    public void Report(string name, string allowed) => _errors.Add($"{SourceOf(name)}: found {ScreenText.Quote(this[name] ?? "")}, allowed: {allowed}");
 
-    public void Report(string mistake) => _mistakes.Add(mistake);
+    public void Report(string mistake) => _errors.Add(mistake);
 
     private static string Known(string name) => EtcdFlags.Find(name)?.Name ?? throw new ArgumentOutOfRangeException(nameof(name), name, "The table has no such flag.");
 
@@ -66,7 +66,7 @@ internal sealed class EtcdArguments
         {
             if (word is not ['-', _, ..])
             {
-                _mistakes.Add($"{ScreenText.Quote(word)} is not a flag. etcd's subcommands are not supported, and a Boolean flag takes its value after =, "
+                _errors.Add($"{ScreenText.Quote(word)} is not a flag. etcd's subcommands are not supported, and a Boolean flag takes its value after =, "
                     + "as in --debug=false");
                 return;
             }
@@ -78,7 +78,7 @@ internal sealed class EtcdArguments
                 // The next word may be its value.
                 if (parts.Length == 1 && words.TryPeek(out string? next) && !next.StartsWith('-')) _ = words.Dequeue();
                 string nearest = NearestName.Of(parts[0], EtcdFlags.All.Select(known => known.Name));
-                _mistakes.Add($"{ScreenText.Quote(source)} is not a known etcd flag. The closest match is --{nearest}, and --help lists the supported flags");
+                _errors.Add($"{ScreenText.Quote(source)} is not a known etcd flag. The closest match is --{nearest}, and --help lists the supported flags");
             }
             else if ((parts is [_, var value] ? value : flag.IsSwitch ? "true" : words.TryDequeue(out string? next) ? next : null) is { } given)
             {
@@ -86,7 +86,7 @@ internal sealed class EtcdArguments
             }
             else
             {
-                _mistakes.Add($"{source} needs a value");
+                _errors.Add($"{source} needs a value");
             }
         }
     }
@@ -99,7 +99,7 @@ internal sealed class EtcdArguments
             "0" or "f" or "F" or "false" or "FALSE" or "False" => "false",
             _ => null,
         };
-        if (plain is null) _mistakes.Add($"{source}: found {ScreenText.Quote(value)}, allowed: true or false");
+        if (plain is null) _errors.Add($"{source}: found {ScreenText.Quote(value)}, allowed: true or false");
         else _given[flag.Name] = (flag, source, plain);
     }
 }

@@ -48,7 +48,7 @@ internal sealed class EtcdCommand(Terminal terminal)
                 + string.Join(", ", given.UnknownVariables.Select(ScreenText.Quote)));
         }
 
-        if (given.Mistakes.Count > 0) return Reject(given.Mistakes);
+        if (given.Errors.Count > 0) return Reject(given.Errors);
 
         // This creates the data directory, which may be where a socket is to be created.
         ConfigurationResult configuration = ConfigurationLoader.Check(settings.Options);

@@ -18,9 +18,9 @@ internal static class CertificateTerms
     public static Option<int> MakeDays(string description) =>
         new("--days") { Description = description, HelpName = "N", DefaultValueFactory = _ => DaysDefault, CustomParser = WholeNumber.From(1) };
 
-    public static string? MistakeInDays(int days) => days > DaysMax ? $"--days: found {days}, allowed: 1 to {DaysMax}" : null;
+    public static string? ValidateDays(int days) => days > DaysMax ? $"--days: found {days}, allowed: 1 to {DaysMax}" : null;
 
-    public static string? MistakeInName(string argument, string name) =>
+    public static string? ValidateName(string argument, string name) =>
         name.Length is 0 or > NameCharactersMax ? $"{argument}: found {name.Length} characters, allowed: 1 to {NameCharactersMax}" : null;
 
     /// <summary>Parses the hosts. Each argument may be a comma-separated list of hosts.</summary>

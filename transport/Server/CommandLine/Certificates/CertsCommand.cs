@@ -39,7 +39,7 @@ internal sealed class CertsCommand(Terminal terminal)
     {
         (string directory, int days, string client) = (parsed.GetValue(_directory)!, parsed.GetValue(_days), parsed.GetValue(_client)!);
         if ((CertificateTerms.ReadHosts("HOST", parsed.GetValue(_hosts), out string[] given)
-            ?? CertificateTerms.MistakeInDays(days) ?? CertificateTerms.MistakeInName("--client-name", client)) is { } mistake)
+            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("--client-name", client)) is { } mistake)
             return terminal.Fail(ExitCode.WrongUse, mistake);
         if (OpenSsl.IsMissing)
             return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("creating certificates"));

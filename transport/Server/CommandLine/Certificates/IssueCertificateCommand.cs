@@ -42,7 +42,7 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         (string directory, string name, int days) = (parsed.GetValue(_directory)!, parsed.GetValue(_name)!, parsed.GetValue(_days));
         if ((CertificateTerms.ReadHosts(_hosts.Name, parsed.GetValue(_hosts), out string[] hosts)
-            ?? CertificateTerms.MistakeInDays(days) ?? CertificateTerms.MistakeInName("NAME", name)) is { } mistake)
+            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("NAME", name)) is { } mistake)
             return terminal.Fail(ExitCode.WrongUse, mistake);
         if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
             return terminal.Fail(ExitCode.WrongUse, $"NAME: found {ScreenText.Quote(name)}, allowed: a valid file name; use --out to specify the directory");

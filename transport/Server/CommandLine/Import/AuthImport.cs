@@ -76,7 +76,7 @@ internal sealed class AuthImport(EtcdSource source, Login? login)
 
     private bool IsUsable(string what, string name)
     {
-        if (ImportedAccess.MistakeOfName(what, name) is not { } mistake) return true;
+        if (ImportedAccess.ValidateName(what, name) is not { } mistake) return true;
         Warnings.Add($"the {what} {ScreenText.Quote(name)} was not imported. {mistake}");
         return false;
     }

@@ -39,7 +39,7 @@ internal sealed class QuotaSubject
         login.CustomParser = given => Users(given).Logins.FirstOrDefault() ?? LoginArguments.NoLogin;
         command.Validators.Add(given =>
         {
-            if (MistakeOf(given) is { } mistake) given.AddError(mistake);
+            if (ErrorOf(given) is { } mistake) given.AddError(mistake);
         });
         return command;
     }
@@ -53,7 +53,7 @@ internal sealed class QuotaSubject
 
     private static string? WordOf(SymbolResult given, Argument argument) => given.GetResult(argument) is { Tokens: [var word] } ? word.Value : null;
 
-    private string? MistakeOf(CommandResult given)
+    private string? ErrorOf(CommandResult given)
     {
         string usage = $"specify the quota: 'dengine quota {given.Command.Name} user NAME' or 'dengine quota {given.Command.Name} prefix PREFIX'";
         (string? kind, bool hasPrefix) = (WordOf(given, _kind), given.GetResult(_prefix) is not null);

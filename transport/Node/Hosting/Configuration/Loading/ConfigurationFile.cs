@@ -3,8 +3,8 @@ using DEngine.Directories;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>The configuration file that a path refers to, and its content. <see cref="Mistake"/> is null if, and only if, the file could be read.</summary>
-internal sealed record ConfigurationFile(string Name, TomlDocument Document, ConfigurationMistake? Mistake)
+/// <summary>The configuration file that a path refers to, and its content. <see cref="Error"/> is null if, and only if, the file could be read.</summary>
+internal sealed record ConfigurationFile(string Name, TomlDocument Document, ConfigurationMistake? Error)
 {
     /// <summary>The maximum size of a configuration file, which is thousands of times that of any real one.</summary>
     public const int BytesMax = 1 << 20;

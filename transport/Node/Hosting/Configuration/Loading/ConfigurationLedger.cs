@@ -10,7 +10,7 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
 {
     private readonly Dictionary<string, ConfigurationOrigin> _origins = new(StringComparer.Ordinal);
     private readonly HashSet<string> _broken = new(StringComparer.Ordinal);
-    private readonly List<ConfigurationMistake> _mistakes = [];
+    private readonly List<ConfigurationMistake> _errors = [];
     private readonly List<string> _notices = [];
 
     /// <summary>Whether parts of the file could not be read, so that a field which seems absent may be in those parts.</summary>
@@ -21,11 +21,11 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
 
     public IReadOnlyList<string> Notices => _notices;
 
-    public bool HasMistakes => _mistakes.Count > 0;
+    public bool HasErrors => _errors.Count > 0;
 
     /// <summary>The errors. Those in the file come first, ordered by line, followed by the others in the order in which they were reported.</summary>
-    public IReadOnlyList<ConfigurationMistake> Mistakes =>
-        [.. _mistakes.OrderBy(m => m.Source == whole.Source ? 0 : 1).ThenBy(m => m.Source == whole.Source ? m.Line ?? 0 : 0)];
+    public IReadOnlyList<ConfigurationMistake> Errors =>
+        [.. _errors.OrderBy(m => m.Source == whole.Source ? 0 : 1).ThenBy(m => m.Source == whole.Source ? m.Line ?? 0 : 0)];
 
     public void Given(string path, ConfigurationOrigin origin) => _origins[path] = origin;
 
@@ -53,7 +53,7 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
     }
 
     public void Report(ConfigurationOrigin origin, string field, string found, string allowed) =>
-        _mistakes.Add(new ConfigurationMistake(origin.Source, origin.Line, field, found, allowed));
+        _errors.Add(new ConfigurationMistake(origin.Source, origin.Line, field, found, allowed));
 
     /// <summary>Reports an error that involves several fields, at the location of the first of them that was explicitly set.</summary>
     public void ReportAcross(string field, string found, string allowed, params ReadOnlySpan<string> others)

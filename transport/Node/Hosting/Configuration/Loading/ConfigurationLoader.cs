@@ -35,8 +35,8 @@ public static class ConfigurationLoader
         bool isLiteral = string.IsNullOrEmpty(path) || Path.Exists(path) || File.Exists($"{path}.toml");
         ConfigurationFile file = ConfigurationFile.Read(isLiteral ? path : paths.Expand(path) ?? path);
         TomlDocument document = file.Document;
-        ConfigurationLedger ledger = new(new ConfigurationOrigin(file.Name, file.Mistake is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
-        if (file.Mistake is { } mistake)
+        ConfigurationLedger ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
+        if (file.Error is { } mistake)
             ledger.Report(new ConfigurationOrigin(mistake.Source, mistake.Line), mistake.Field, mistake.Found, mistake.Allowed);
         foreach (TomlError error in document.Errors)
         {
@@ -57,9 +57,9 @@ public static class ConfigurationLoader
             cluster.LogDir = paths.ExpandDirectory(FieldPaths.LogDir, cluster.LogDir, cluster.NodeId, ledger);
         new ConfigurationChecks(options, ledger, purpose).Run();
 
-        if (!ledger.HasMistakes)
+        if (!ledger.HasErrors)
             MakeDirectoriesAbsolute(cluster);
-        return new ConfigurationResult(ledger.HasMistakes ? null : options, ledger.Mistakes, ledger.Notices);
+        return new ConfigurationResult(ledger.HasErrors ? null : options, ledger.Errors, ledger.Notices);
     }
 
     /// <summary>Validates options that were set in code, without modifying them. Errors identify each setting by its property name.</summary>
@@ -82,7 +82,7 @@ public static class ConfigurationLoader
         DEngineOptions expanded = directory == options.Cluster.DbRootDir ? options : options.WithDbRootDir(directory);
         new ConfigurationChecks(expanded, ledger, ReadingPurpose.Embedded).Run();
 
-        IReadOnlyList<ConfigurationMistake> mistakes = options.Section?.Merge(ledger.Mistakes, options) ?? [.. ledger.Mistakes.Select(OptionNames.Translate)];
+        IReadOnlyList<ConfigurationMistake> mistakes = options.Section?.Merge(ledger.Errors, options) ?? [.. ledger.Errors.Select(OptionNames.Translate)];
         return new ConfigurationResult(mistakes.Count > 0 ? null : expanded, mistakes, ledger.Notices);
     }
 

@@ -23,7 +23,7 @@ internal sealed partial class SectionReport(string? sectionPath)
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
 
     /// <summary>The fields whose values could not be read.</summary>
-    public IEnumerable<string> Unreadable => _unreadable.Mistakes.Select(mistake => mistake.Field);
+    public IEnumerable<string> Unreadable => _unreadable.Errors.Select(mistake => mistake.Field);
 
     /// <summary>Where the members come from. Null unless the section lists them one by one.</summary>
     public MemberSources? Members { get; set; }
@@ -34,7 +34,7 @@ internal sealed partial class SectionReport(string? sectionPath)
         if (!IsSetByCode(FieldPaths.InitialCluster, options)) Members?.Log(log, options.Cluster);
     }
 
-    public void Add(string name, string found, string allowed) => _misnamed.Add(Mistake(name, found, allowed));
+    public void Add(string name, string found, string allowed) => _misnamed.Add(Error(name, found, allowed));
 
     public void Name(string path, string name) => _names[path] = name;
 
@@ -50,12 +50,12 @@ internal sealed partial class SectionReport(string? sectionPath)
     public IReadOnlyList<ConfigurationMistake> Merge(IEnumerable<ConfigurationMistake> checks, DEngineOptions options) =>
     [
         .. _misnamed,
-        .. _unreadable.Mistakes.Select(Translate),
+        .. _unreadable.Errors.Select(Translate),
         .. checks.Where(mistake => !Unreadable.Contains(mistake.Field))
             .Select(mistake => IsSetByCode(mistake.Field, options) ? OptionNames.Translate(mistake) : Translate(mistake)),
     ];
 
-    private static ConfigurationMistake Mistake(string name, string found, string allowed) => new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
+    private static ConfigurationMistake Error(string name, string found, string allowed) => new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
 
     private bool IsSetByCode(string path, DEngineOptions options) =>
         ConfigurationSchema.Fields.Any(field => IsAtOrIn(path, field.Path) && _values[field.Path] != field.Show(options));
@@ -66,7 +66,7 @@ internal sealed partial class SectionReport(string? sectionPath)
         string allowed = FieldPath().Replace(mistake.Allowed, path => NameOf(path.Value));
         if (!_names.ContainsKey(FieldPaths.InitialCluster)) allowed = allowed.Replace(MembersType.Example, MemberAsJson, StringComparison.Ordinal);
         if (NameOf(mistake.Field).Contains(':', StringComparison.Ordinal)) allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
-        return Mistake(NameOf(mistake.Field), isMissing ? "nothing" : mistake.Found, allowed);
+        return Error(NameOf(mistake.Field), isMissing ? "nothing" : mistake.Found, allowed);
     }
 
     private string NameOf(string path)

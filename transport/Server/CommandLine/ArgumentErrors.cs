@@ -7,13 +7,13 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>Reports the errors in a command line, including arguments that the parser would accept with an unintended meaning.</summary>
-internal static class ArgumentMistakes
+internal static class ArgumentErrors
 {
     /// <summary>Returns one line for each error. If the list is empty, the command may run.</summary>
     public static IReadOnlyList<string> Of(ParseResult parsed, IReadOnlyList<string> arguments)
     {
         Command command = parsed.CommandResult.Command;
-        if (parsed.Action is ParseErrorAction or HelpAction && NearMisses.MistakeOf(parsed.RootCommandResult.Command, arguments) is { } miss)
+        if (parsed.Action is ParseErrorAction or HelpAction && NearMisses.ErrorOf(parsed.RootCommandResult.Command, arguments) is { } miss)
             return [miss];
         if (parsed.Action is HelpAction)
             return AmbiguousHelp(parsed) is { } help ? [help] : [];
