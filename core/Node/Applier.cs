@@ -79,7 +79,7 @@ public sealed class Applier
 
     internal AccessControl Access { get; }
 
-    internal TimelineKeeper Times { get; } = new();
+    internal TimelineRecorder Times { get; } = new();
 
     internal bool HasStore { get; }
 

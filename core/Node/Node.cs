@@ -92,7 +92,7 @@ public sealed partial class Node
     private readonly DiskCheck _diskCheck;
     private readonly MemoryCheck _memoryCheck;
     private readonly QuorumCheck _quorum;
-    private readonly QuotaKeeper _quotas;
+    private readonly QuotaCheck _quotas;
 
     // Membership.
     private readonly AddressBook _addresses;
@@ -109,16 +109,16 @@ public sealed partial class Node
     private readonly FullDisks _fullDisks;
 
     // The key-value store and its pages, if the node has them.
-    private readonly StoreKeeper? _storeKeeper;
+    private readonly StoreMaintenance? _storeKeeper;
     private readonly StoreMemoryTrimmer? _upkeep;
     private readonly ValueRepairSource? _donor;
-    private readonly PageKeeper? _pages;
+    private readonly PageManager? _pages;
     private readonly OfferScheduler? _offers;
 
     // The application's state machines.
     private readonly MachineTimer _timer;
     private readonly IMachineSetHolder? _machineHolder;
-    private readonly ServiceKeeper? _services;
+    private readonly ServiceScheduler? _services;
 
     /// <summary>The time of the latest input.</summary>
     private TimeSpan _now;
@@ -165,12 +165,12 @@ public sealed partial class Node
         _emptyMembers = new EmptyMemberReplacer(_raft, _options.Raft, ports.Network);
         Lag = new LagTracker(_raft);
 
-        if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
-        if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
+        if (_machineHolder is not null) Machines = new MachineManager(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
+        if (Machines is not null) _services = new ServiceScheduler(Machines, _raft, _timer, _options.Limits);
 
         // Pinned slabs are freed only by a full collection, so a node that runs only the key-value store keeps its smaller heap.
         _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.LocalMachines.Count: > 0 };
-        Memory = new MemoryKeeper(_raft, () => Store, _ledger, _options, _sender);
+        Memory = new MemoryBudgetCheck(_raft, () => Store, _ledger, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
 
@@ -179,11 +179,11 @@ public sealed partial class Node
         _orderRights = new OrderRights(_raft, _applier, _orderServer);
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };
 
-        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
+        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreMaintenance(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeKeeper is not null) _donor = new ValueRepairSource(_storeKeeper.Store, ports.Snapshots, _sender);
         if (_storeKeeper is not null) _upkeep = new StoreMemoryTrimmer(_storeKeeper.Store, Memory);
-        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
+        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageManager(paged, _raft, _applier, ports, _sender, _options.Raft);
         _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         if (_pages is not null)
         {
@@ -207,7 +207,7 @@ public sealed partial class Node
                 Fulls = new FullBackupSchedule(_raft, _applier, Machines, _options.Archive),
                 Capture = Capture,
             };
-            Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
+            Archive = new ArchiveManager(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
         }
 
         Logins = new AuthenticationTracker(_raft, _applier);
@@ -232,7 +232,7 @@ public sealed partial class Node
                 new MachineCheck(Id, _applier, _timer, backlog, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
                 _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
-                _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),
+                _quotas = new QuotaCheck(_raft, _applier, Memory, _storeKeeper),
             ],
             Values = values,
             JsonChecks = _jsonChecks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
@@ -265,7 +265,7 @@ public sealed partial class Node
     public long AppliedIndex => _applier.AppliedIndex;
 
     /// <summary>The component that manages the archive, or null if the node has no archive.</summary>
-    internal ArchiveKeeper? Archive { get; }
+    internal ArchiveManager? Archive { get; }
 
     internal LagTracker Lag { get; }
 
@@ -354,15 +354,15 @@ public sealed partial class Node
 
     internal CredentialSharing SharedLogins { get; }
 
-    internal MemoryKeeper Memory { get; }
+    internal MemoryBudgetCheck Memory { get; }
 
-    internal TimelineKeeper Times => _applier.Times;
+    internal TimelineRecorder Times => _applier.Times;
 
     /// <inheritdoc cref="MemoryCheck.IsHistoryInTheWay"/>
     internal bool IsHistoryInTheWay => _memoryCheck.IsHistoryInTheWay;
 
     /// <summary>The manager of the application's state machines, or null if the node's state machine is not a <see cref="StateMachineSet"/>.</summary>
-    internal MachineKeeper? Machines { get; }
+    internal MachineManager? Machines { get; }
 
     /// <summary>The store's engine, for its statistics, or null if the node has no key-value store.</summary>
     internal StoreEngine? Store => _storeKeeper?.Engine;

@@ -188,7 +188,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
                 return;
             }
 
-            _leases.Add(new Lease(reply.Detail, new LeaseKeeper(_plan.TimeToLive, sentAt, default, Now)));
+            _leases.Add(new Lease(reply.Detail, new LeaseRenewalScheduler(_plan.TimeToLive, sentAt, default, Now)));
             TryLock(_leases[^1]);
         });
     }
@@ -290,7 +290,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     private void Keep(Lease lease)
     {
-        (LeaseKeeper keeper, TimeSpan sentAt) = (lease.Keeper, Now);
+        (LeaseRenewalScheduler keeper, TimeSpan sentAt) = (lease.Keeper, Now);
         if (_isDone) keeper.Release(Now);
         LeaseSteps steps = keeper.Tick(Now);
         if (steps.HasFlag(LeaseSteps.Lose))
@@ -318,5 +318,5 @@ internal sealed class LockHolder : IClientPort, IWireUser
         }
     }
 
-    private sealed record Lease(long Id, LeaseKeeper Keeper);
+    private sealed record Lease(long Id, LeaseRenewalScheduler Keeper);
 }

@@ -8,7 +8,7 @@ namespace DEngine.Core.Archive;
 internal interface IArchivePort
 {
     /// <summary>
-    /// Submits a job, which is returned through <see cref="ArchiveKeeper.OnDone"/>. At most one long job and one short job are in progress, and they run
+    /// Submits a job, which is returned through <see cref="ArchiveManager.OnDone"/>. At most one long job and one short job are in progress, and they run
     /// concurrently.
     /// </summary>
     void Submit(ArchiveJob job);

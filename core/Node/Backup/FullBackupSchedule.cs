@@ -11,7 +11,7 @@ namespace DEngine.Core.Archive;
 /// <param name="applier">Provides the time and the date.</param>
 /// <param name="machines">The manager of the named state machines, or null if the node has none.</param>
 /// <param name="options">Provides the interval and the size threshold.</param>
-internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, MachineKeeper? machines, ArchiveOptions options)
+internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, MachineManager? machines, ArchiveOptions options)
 {
     /// <summary>A full backup is needed when the runs since the last one exceed this multiple of the state's size.</summary>
     private const int RunBytesPerStateByte = 4;

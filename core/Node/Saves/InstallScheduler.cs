@@ -17,7 +17,7 @@ namespace DEngine.Core.Nodes;
 /// snapshot unless the leader's is installed. That also means that no save is running, which would keep the old store in memory.
 /// </para>
 /// </summary>
-internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore store, MemoryKeeper memory, SaveScheduler saves, ISnapshotPort port)
+internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore store, MemoryBudgetCheck memory, SaveScheduler saves, ISnapshotPort port)
 {
     /// <summary>The snapshot that has been received completely and has not been built yet, if any.</summary>
     private SnapshotId _arrived;

@@ -11,7 +11,7 @@ namespace DEngine.Core.Nodes;
 /// Begins an offer when a peer needs the complete state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the current state
 /// instead, and produces the bytes of a full snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
 /// </summary>
-internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper pages, OfferSpace space, MachineTimer timer, TimeSpan retryInterval)
+internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageManager pages, OfferSpace space, MachineTimer timer, TimeSpan retryInterval)
 {
     /// <summary>No offer begins before this time, because the last one failed.</summary>
     private TimeSpan _retryAt;

@@ -14,7 +14,7 @@ internal sealed record OfferLacksSpace(long NeededBytes, long FreeBytes) : NodeE
 /// Decides whether the disk has space for an offer, which copies the durable state machines to a scratch file (D7). Their size is only an estimate of the size
 /// of that copy. If it is too low, the copy stops at its floor. If it is too high, an occasional probe succeeds, which uses only space that no write needs.
 /// </summary>
-internal sealed class OfferSpace(FreeSpace space, MachineKeeper? machines, INodeObserver observer, TimeSpan retryInterval)
+internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INodeObserver observer, TimeSpan retryInterval)
 {
     /// <summary>A copy up to this size has no floor, because it takes no more space than a few entries.</summary>
     private const long SmallCopyBytes = 1 << 20;

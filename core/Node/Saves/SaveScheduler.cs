@@ -53,13 +53,13 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     private bool _isCleaningOwed;
 
     /// <summary>The store's maintenance component, or null if the node has no key-value store.</summary>
-    public required StoreKeeper? Store { private get; init; }
+    public required StoreMaintenance? Store { private get; init; }
 
     /// <summary>The manager of the store's pages, or null if the store has no pages.</summary>
-    public required PageKeeper? Pages { private get; init; }
+    public required PageManager? Pages { private get; init; }
 
     /// <summary>The manager of the state machines, or null if the node has no named state machines.</summary>
-    public required MachineKeeper? Machines { private get; init; }
+    public required MachineManager? Machines { private get; init; }
 
     public bool IsSaving => _running is not null;
 

@@ -9,7 +9,7 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 /// <param name="store">The node's store.</param>
 /// <param name="memory">Provides the memory budget, if there is one.</param>
-internal sealed class StoreMemoryTrimmer(IStore store, MemoryKeeper memory)
+internal sealed class StoreMemoryTrimmer(IStore store, MemoryBudgetCheck memory)
 {
     /// <summary>Tidying may copy the table of slabs for a small gain, so it must not happen in every pass.</summary>
     private static readonly TimeSpan TidyInterval = TimeSpan.FromMilliseconds(100);

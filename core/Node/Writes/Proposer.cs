@@ -43,7 +43,7 @@ internal sealed class Proposer(
     public required MachineTimer Timer { private get; init; }
 
     /// <summary>The store's maintenance component, or null if the node has no key-value store.</summary>
-    public required StoreKeeper? Store { private get; init; }
+    public required StoreMaintenance? Store { private get; init; }
 
     /// <summary>The number of queued writes.</summary>
     public int Count => _line.Count;

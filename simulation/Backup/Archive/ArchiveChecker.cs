@@ -196,7 +196,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// omit time without a leader, and time before the node had the oldest unarchived entry. It is therefore compared with the lesser of two durations: the
     /// time since this incarnation applied that entry, and the time between that entry and the newest applied one.
     /// </summary>
-    private void JudgeClaim(SimulatedNode node, ArchiveKeeper keeper, Seen seen)
+    private void JudgeClaim(SimulatedNode node, ArchiveManager keeper, Seen seen)
     {
         (long claimed, long applied, CommittedStates branch) = (keeper.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
         if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))

@@ -149,7 +149,7 @@ public sealed class TimelineTests
 
         public long NowMs { get; private set; }
 
-        private TimelineKeeper Times => _applier.Times;
+        private TimelineRecorder Times => _applier.Times;
 
         public void Wait(long ms) => (_time, NowMs) = (_time + TimeSpan.FromMilliseconds(ms), NowMs + ms);
 

@@ -12,7 +12,7 @@ public sealed class TimelineCheckerTests
     [Fact]
     public void A_timeline_that_gives_another_revision_than_the_store_had_is_found_out()
     {
-        var times = new TimelineKeeper();
+        var times = new TimelineRecorder();
         TimelineChecker agreeing = new(), differing = new();
         for (int index = 1; index <= 4; index++)
         {

@@ -19,7 +19,7 @@ public sealed class KeyLease : IAsyncDisposable
 
     private readonly StoreCaller _store;
     private readonly IStoreChannel? _channel;
-    private readonly LeaseKeeper _keeper;
+    private readonly LeaseRenewalScheduler _keeper;
     private readonly long _start;
     private readonly ITimer _timer;
     private readonly Lock _gate = new();
@@ -32,7 +32,7 @@ public sealed class KeyLease : IAsyncDisposable
     private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
     {
         (_store, _channel, _start, Id, TimeToLive, Time) = (store, granted.Origin.Channel as IStoreChannel, sentAt, granted.Id, granted.TimeToLive, time);
-        _keeper = new LeaseKeeper(TimeToLive, TimeSpan.Zero, _channel?.History ?? default, time.GetElapsedTime(sentAt));
+        _keeper = new LeaseRenewalScheduler(TimeToLive, TimeSpan.Zero, _channel?.History ?? default, time.GetElapsedTime(sentAt));
         _timer = time.CreateTimer(_ => Step(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _disposal = new Lazy<Task>(() =>
         {

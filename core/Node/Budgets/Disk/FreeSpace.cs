@@ -14,7 +14,7 @@ namespace DEngine.Core.DiskSpace;
 /// <param name="peers">What the other members have reported about their disks.</param>
 /// <param name="store">The store's manager, or null if the node has no key-value store.</param>
 /// <param name="pages">The pages' manager, or null if the store has no pages.</param>
-internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions options, FullDisks peers, StoreKeeper? store, PageKeeper? pages)
+internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions options, FullDisks peers, StoreMaintenance? store, PageManager? pages)
 {
     /// <summary>The number of consecutive leaders whose truncated entries must fit on a disk.</summary>
     private const int CutTermsMax = 2;

@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>Rejects new data when a disk is nearly full, and reserves the remaining space for writes that free space. See <see cref="DiskFloors"/>.</summary>
-internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
+internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineManager? machines) : IWriteCheck
 {
     /// <summary>Checks a write against the free space. The command is parsed only when the disk is nearly full, which keeps a normal put cheap.</summary>
     public WriteCheckResult Check(in Write write, TimeSpan now)

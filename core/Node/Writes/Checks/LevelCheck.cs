@@ -8,7 +8,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Writes;
 
 /// <summary>Keeps a store command that needs a later feature level out of a log that older releases may read.</summary>
-internal sealed class LevelCheck(RaftNode raft, StoreKeeper? store) : IWriteCheck
+internal sealed class LevelCheck(RaftNode raft, StoreMaintenance? store) : IWriteCheck
 {
     public WriteCheckResult Check(in Write write, TimeSpan now)
     {

@@ -10,7 +10,7 @@ namespace DEngine.Core.Writes;
 /// <summary>
 /// Checks that a command's state machine has capacity for it, can apply it in time, and can read it, because a committed command must be applied.
 /// </summary>
-internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, MachineKeeper? machines) : IWriteCheck
+internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, MachineManager? machines) : IWriteCheck
 {
     public WriteCheckResult Check(in Write write, TimeSpan now)
     {

@@ -7,8 +7,8 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>Checks that a write fits into the memory of every voter. See <see cref="MemoryKeeper"/>.</summary>
-internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveScheduler saves, FreeSpace space, StoreKeeper? store) : IWriteCheck
+/// <summary>Checks that a write fits into the memory of every voter. See <see cref="MemoryBudgetCheck"/>.</summary>
+internal sealed class MemoryCheck(Applier applier, MemoryBudgetCheck memory, SaveScheduler saves, FreeSpace space, StoreMaintenance? store) : IWriteCheck
 {
     /// <summary>
     /// Whether the history is so large that puts must wait for its compaction, whose entries also need space in the log. The newest revision is never

@@ -6,7 +6,7 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Writes;
 
 /// <summary>On a leader without peers, makes a write wait until the values that it reads are in memory. See <see cref="ValueGate"/>.</summary>
-internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingCondition condition, PendingWriteTracker ledger, StoreKeeper? store, PageKeeper? pages) : IWriteCheck
+internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingCondition condition, PendingWriteTracker ledger, StoreMaintenance? store, PageManager? pages) : IWriteCheck
 {
     /// <summary>Whether checking the first queued write again would have no effect.</summary>
     public bool IsClosed => Gate?.IsClosed(IsStoreSettled) == true;

@@ -58,7 +58,7 @@ public sealed class LoopCounters
 
     internal PublishedLag Lag { get; } = new();
 
-    /// <inheritdoc cref="Core.Nodes.Machines.MachineKeeper.LoneRepair"/>
+    /// <inheritdoc cref="Core.Nodes.Machines.MachineManager.LoneRepair"/>
     internal string? LoneRepair => _loneRepair;
 
     /// <inheritdoc cref="Node.RejectsKeys"/>

@@ -139,7 +139,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal AccessControl Access => _node.Access;
 
     /// <summary>The node's timeline of revisions and times. Any thread may query it.</summary>
-    internal TimelineKeeper Times => _node.Times;
+    internal TimelineRecorder Times => _node.Times;
 
     /// <summary>The node's authentication proofs. Any thread may read them.</summary>
     internal CredentialCache LoginProofs => _node.SharedLogins.Proofs;

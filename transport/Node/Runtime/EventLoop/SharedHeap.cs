@@ -21,7 +21,7 @@ internal sealed class SharedHeap : IDisposable
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(10), PauseMax = TimeSpan.FromMinutes(10);
     private static int _nodes;
 
-    private readonly MemoryKeeper _memory;
+    private readonly MemoryBudgetCheck _memory;
     private readonly MemoryBudget _whole;
     private int _collections;
     private long _lastFull;
@@ -35,7 +35,7 @@ internal sealed class SharedHeap : IDisposable
     /// </summary>
     private (long DataBytes, TimeSpan LookAt)? _awaited;
 
-    public SharedHeap(MemoryKeeper memory, MemoryBudget whole)
+    public SharedHeap(MemoryBudgetCheck memory, MemoryBudget whole)
     {
         (_memory, _whole) = (memory, whole);
         Interlocked.Increment(ref _nodes);

@@ -40,7 +40,7 @@ internal sealed partial class NodeArchive : IDisposable
     private volatile ArchiveHealth? _health;
 
     /// <summary>Set when the node begins to stop.</summary>
-    private volatile ArchiveKeeper? _keeper;
+    private volatile ArchiveManager? _keeper;
 
     private NodeArchive(IArchive archive, DEngineOptions options, ILogger log, Action<Exception> onFatal)
     {

@@ -23,7 +23,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// <param name="ports">The node's interfaces to the outside.</param>
 /// <param name="options">The limits and timeouts.</param>
 /// <param name="submit">Submits a command once, without waiting for a response.</param>
-internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options, Action<byte[]> submit)
+internal sealed class MachineManager(StateMachineSet set, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options, Action<byte[]> submit)
 {
     /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
     private const int StateCheckShare = 10;
@@ -409,7 +409,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
-        replica.Code?.Durable is { } durable ? new DirectoryKeeper(replica, durable.Directories, ports.Snapshots, Patience) : null);
+        replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, Patience) : null);
 
     /// <summary>
     /// Advances the commit index to what the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no snapshot before it
@@ -552,7 +552,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 
-    private sealed class ReplicaContext(MachineGate gate, StateSource source, StateTransfer transfer, DirectoryKeeper? files)
+    private sealed class ReplicaContext(MachineGate gate, StateSource source, StateTransfer transfer, MachineDirectoryManager? files)
     {
         public MachineGate Gate => gate;
 
@@ -561,7 +561,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         public StateTransfer Transfer => transfer;
 
         /// <summary>Null unless the state machine is durable.</summary>
-        public DirectoryKeeper? Files => files;
+        public MachineDirectoryManager? Files => files;
 
         public MachineControl? Said { get; set; }
 

@@ -2,7 +2,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>The actions that a <see cref="LeaseKeeper"/> requests, which must be performed in this order.</summary>
+/// <summary>The actions that a <see cref="LeaseRenewalScheduler"/> requests, which must be performed in this order.</summary>
 [Flags]
 internal enum LeaseSteps : byte
 {
@@ -11,7 +11,7 @@ internal enum LeaseSteps : byte
     /// <summary>Notify the holder that it can no longer rely on the lease. This is requested only once.</summary>
     Lose = 1,
 
-    /// <summary>The node has been silent for <see cref="LeaseKeeper.RenewalTimeout"/>. See <see cref="ClientRouter.LeaveIfSilent"/>.</summary>
+    /// <summary>The node has been silent for <see cref="LeaseRenewalScheduler.RenewalTimeout"/>. See <see cref="ClientRouter.LeaveIfSilent"/>.</summary>
     LeaveNode = 2,
 
     /// <summary>Send a renewal, and report its outcome with the time of this tick.</summary>
@@ -28,7 +28,7 @@ internal enum LeaseSteps : byte
 /// A lease of 6 s is renewed 2 s after the last successful renewal was sent. Without a response, another renewal follows at 3 s, through another node if this
 /// one is silent, and then one more each second. At 5.4 s the lease is lost.
 /// </remarks>
-internal sealed class LeaseKeeper
+internal sealed class LeaseRenewalScheduler
 {
     /// <summary>The fraction of the time to live that the client relies on. The rest is a margin for clock drift and late timers.</summary>
     private const double TrustedShare = 0.9;
@@ -65,7 +65,7 @@ internal sealed class LeaseKeeper
     /// <param name="sentAt">When the grant request was sent.</param>
     /// <param name="history">The lineage of the node that granted the lease, or the default value if it is unknown.</param>
     /// <param name="now">When the response to the grant arrived.</param>
-    public LeaseKeeper(TimeSpan timeToLive, TimeSpan sentAt, HistoryId history, TimeSpan now)
+    public LeaseRenewalScheduler(TimeSpan timeToLive, TimeSpan sentAt, HistoryId history, TimeSpan now)
     {
         _counted = timeToLive < CountedMax ? timeToLive : CountedMax;
         (_history, _renewed, _renewAt) = (history, (sentAt, now - sentAt), sentAt + Interval);

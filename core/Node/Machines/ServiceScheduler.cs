@@ -14,7 +14,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// handlers in the log. It proposes in rounds, and starts a round only when the previous one has been applied. A round bypasses the limits on waiting commands,
 /// because an overloaded cluster would otherwise fire no timers.
 /// </summary>
-internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer, StepLimits limits)
+internal sealed class ServiceScheduler(MachineManager machines, RaftNode raft, MachineTimer timer, StepLimits limits)
 {
     private const int RoundEntriesMax = 1024;
 

@@ -11,7 +11,7 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.Tests.Nodes;
 
 /// <summary>A leader of three, whose followers acknowledge only when the test says so.</summary>
-public sealed class QuotaKeeperTests
+public sealed class QuotaCheckTests
 {
     private readonly ScriptedNode _leader = new(
         members: new Membership(ScriptedNode.Voters(3).Members.ToArray(), level: FeatureLevel.Fifth), change: start => start with { StateMachine = new KeyValueStore() });
@@ -19,7 +19,7 @@ public sealed class QuotaKeeperTests
     private readonly ulong _session;
     private ulong _token;
 
-    public QuotaKeeperTests()
+    public QuotaCheckTests()
     {
         _leader.Elect();
         _leader.Acknowledge();

@@ -11,7 +11,7 @@ namespace DEngine.Core.Nodes;
 /// Drives the store's time-based maintenance. On the leader, it proposes the entries that expire leases, compact history and set the quota, one round at a
 /// time. These entries bypass the limits on waiting commands, because an overloaded cluster would otherwise expire and compact nothing (V3).
 /// </summary>
-internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
+internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds bounds)
 {
     /// <summary>
     /// When a leader fails, the time since its last entry is lost. So it writes an entry after a twentieth of the earliest lease's remaining time, within these

@@ -10,7 +10,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// <param name="directories">Its directories.</param>
 /// <param name="port">Runs the deletions.</param>
 /// <param name="pause">The first pause between two attempts to open the files, which doubles with each attempt.</param>
-internal sealed class DirectoryKeeper(Replica replica, DirectoryTracker directories, ISnapshotPort port, TimeSpan pause)
+internal sealed class MachineDirectoryManager(Replica replica, DirectoryTracker directories, ISnapshotPort port, TimeSpan pause)
 {
     private const int PausesDoubledMax = 4;
 

@@ -17,7 +17,7 @@ namespace DEngine.Core.Quotas;
 /// Rejects writes that would exceed a quota of bytes, keys or leases, or their owner's share of the leases, before they enter the log (V6). A command is
 /// rejected permanently only if it does not fit into the applied state. If the outcome depends on the writes in flight, its session retries it.
 /// </summary>
-internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper memory, StoreKeeper? store) : IWriteCheck
+internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetCheck memory, StoreMaintenance? store) : IWriteCheck
 {
     private WritesInFlight? _inFlight;
 

@@ -18,7 +18,7 @@ namespace DEngine.Core.Memory;
 /// rejected before it enters the log (S5). Followers report their budgets instead of their free memory, because the leader already has the state that they will
 /// have.
 /// </summary>
-internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, PendingWriteTracker ledger, NodeOptions options, MessageSender sender)
+internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store, PendingWriteTracker ledger, NodeOptions options, MessageSender sender)
 {
     /// <summary>The number of missed notices after which a voter is no longer considered. Otherwise a dead voter would limit the cluster forever.</summary>
     private const int MissedNoticesMax = 5;

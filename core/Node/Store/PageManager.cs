@@ -16,7 +16,7 @@ namespace DEngine.Core.Nodes;
 /// Connects the event loop to a paged store. It has values read before they are needed, and fetches values that are corrupted or stay unreadable from peers
 /// (K6).
 /// </summary>
-internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
+internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
 {
     /// <summary>
     /// The minimum interval between leadership transfers, in election timeouts. If all members are corrupted, none can help, and they must not keep

@@ -4,11 +4,11 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Tests.Client;
 
 /// <summary>A lease of 300 s that was asked for at 0 s, and granted at 1 s.</summary>
-public sealed class LeaseKeeperTests
+public sealed class LeaseRenewalSchedulerTests
 {
     private static readonly HistoryId Home = new(Backup: 0, Root: 1, Branch: 1);
 
-    private readonly LeaseKeeper _keeper = new(At(300), At(0), Home, At(1));
+    private readonly LeaseRenewalScheduler _keeper = new(At(300), At(0), Home, At(1));
 
     [Fact]
     public void A_lease_counts_from_when_its_last_renewal_was_sent_even_while_the_next_ones_hang()
@@ -36,7 +36,7 @@ public sealed class LeaseKeeperTests
     [InlineData(60, false)]
     public void A_late_renewal_goes_to_another_node_unless_answers_have_been_slow_before(int grantSeconds, bool leaves)
     {
-        var keeper = new LeaseKeeper(At(300), At(0), Home, At(grantSeconds));
+        var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
         Assert.Equal(LeaseSteps.Renew, keeper.Tick(At(100)));
 
         Assert.Equal(leaves, keeper.Tick(At(150)).HasFlag(LeaseSteps.LeaveNode));
@@ -47,7 +47,7 @@ public sealed class LeaseKeeperTests
     [InlineData(99)]
     public void A_silent_node_is_left_in_time_although_the_grant_was_slow(int grantSeconds)
     {
-        var keeper = new LeaseKeeper(At(300), At(0), Home, At(grantSeconds));
+        var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
         keeper.Tick(At(100));
         keeper.Tick(At(150));
 
