@@ -71,10 +71,10 @@ public sealed partial class Node
                 break;
             case SnapshotResult.Damaged damaged:
                 _raft.MaySendSnapshot(damaged.Request, 0, now);
-                _saves.OnSnapshotDamaged(damaged.Request.Snapshot);
+                _saves.OnSnapshotCorrupted(damaged.Request.Snapshot);
                 break;
             case SnapshotResult.Scrubbed scrubbed:
-                if (!scrubbed.Step.DamagedSnapshot.IsNone) _saves.OnSnapshotDamaged(scrubbed.Step.DamagedSnapshot);
+                if (!scrubbed.Step.DamagedSnapshot.IsNone) _saves.OnSnapshotCorrupted(scrubbed.Step.DamagedSnapshot);
                 break;
             case SnapshotResult.Stored stored:
                 _freeSpace.OnPartStored(stored);

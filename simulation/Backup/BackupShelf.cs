@@ -89,7 +89,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException refusal)
         {
-            if (!hasBeginning && (owed.Index == 0 || node.IsHurt || node.HasDamagedPage || node.Truth.Harm != default)) return;
+            if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasDamagedPage || node.Truth.Harm != default)) return;
             throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, and is not saved: {refusal.Message}");
         }
 

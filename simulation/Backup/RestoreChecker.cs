@@ -107,7 +107,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// become leader by itself.
     /// </summary>
     private bool MayMeet(SimulatedNode node) =>
-        node is { HasOwnDirectory: true, IsWitness: false, IsHurt: false, Durable.LastIndex: > 0 } && world.Divergence.WrongCount == 0
+        node is { HasOwnDirectory: true, IsWitness: false, IsMissingAcknowledgedData: false, Durable.LastIndex: > 0 } && world.Divergence.WrongCount == 0
         && world.TakesPart(node) && !world.Checker.IsAlone(node.Id, node.Durable);
 
     private void Within(Backup backup, Action<RestoredCluster> use)

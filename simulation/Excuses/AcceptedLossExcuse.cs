@@ -96,6 +96,6 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
     /// Returns true if the node's disk counts as holding entries. The disk of a node that is down may have lost more than is known before the node starts.
     /// </summary>
     private bool Keeps(SimulatedNode node, Membership members) =>
-        members.IsMember(node.Id) && world.IsIntact(node.Id, members) && (node.Node is null ? !node.IsHurt : !node.Node.Raft.IsAbandoned)
+        members.IsMember(node.Id) && world.IsIntact(node.Id, members) && (node.Node is null ? !node.IsMissingAcknowledgedData : !node.Node.Raft.IsAbandoned)
         && !(_isOrdered && (node.IsGivenUp || !members.IsVoter(node.Id) || members.IsWitness(node.Id)));
 }

@@ -62,7 +62,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
         for (int left = 1 << (int)_random.Next(6); left > 0; left--)
         {
             if (hasBadSectors) node.Wear(_random.Next(int.MaxValue), CorruptedBytes);
-            else node.Rot(_random.Next(int.MaxValue), CorruptedBytes, isInValue: true);
+            else node.CorruptSyncedData(_random.Next(int.MaxValue), CorruptedBytes, isInValue: true);
         }
     }
 

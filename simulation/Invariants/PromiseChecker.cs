@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Invariants;
 /// (D1, E3, E4). The checker remembers every vote, so that a restart cannot hide a second one. A node that reports a different digest to its leader must treat
 /// it as an unresolved mismatch (S2).
 /// </summary>
-internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, RottenSnapshots rotten, LimitsChecker limits)
+internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, CorruptedSnapshotChecker rotten, LimitsChecker limits)
 {
     private readonly Dictionary<(NodeIdentity Candidate, long Term), LogPosition> _candidateLogs = [];
     private readonly HashSet<(NodeIdentity Candidate, long Term)> _invited = [];

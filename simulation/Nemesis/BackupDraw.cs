@@ -41,7 +41,7 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
     {
         if (_leftAfterFaults == 0) return;
         DeterministicRandom random = _draws.Of(Concern.Backups, 0, ++_faults);
-        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsHurt: true }) is not { } hurt) return;
+        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } hurt) return;
         _leftAfterFaults--;
         world.Perform(new BackupStep(hurt.Position, IsOfDirectory: true));
     }

@@ -20,7 +20,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     private readonly PartLossDraw _parts = new(plan, world);
     private readonly DirectoryStepDraw _directories = new(plan, world);
     private readonly ForgeryDraw _forgeries = new(plan, world);
-    private readonly DamageStepDraw _damage = new(plan, world);
+    private readonly CorruptionStepGenerator _damage = new(plan, world);
     private readonly LossDraw _losses = new(plan, world);
     private readonly SuccessorDraw _successors = new(plan, world);
     private int? _wrong;
@@ -334,7 +334,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new DiskFaultStep(node, crash, null, count, (int)random.Next(1 << 20), duration));
                 break;
             case FaultKind.CrashAtName:
-                world.Perform(DamageStepDraw.CrashAtName(node, DrawDown(ref random), ref random));
+                world.Perform(CorruptionStepGenerator.CrashAtName(node, DrawDown(ref random), ref random));
                 break;
             case FaultKind.Damage:
                 _damage.Perform(node, ref random);

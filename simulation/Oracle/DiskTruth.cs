@@ -109,7 +109,7 @@ internal sealed class DiskTruth
     /// Whether the log is corrupted beyond repair. That includes bytes after the log's end while the vote copy is corrupted: the copy records how far the log
     /// was durable, and without it a torn end is indistinguishable from a corrupted one.
     /// </summary>
-    public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyHurt);
+    public bool IsLogCorrupted => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyCorrupted);
 
     public bool IsLifeHurt => Log.Exists(place => place.Role == PlaceRole.Life && IsBeyondRepair(place));
 
@@ -120,9 +120,9 @@ internal sealed class DiskTruth
     public bool HasBeginning => ReadableSnapshot.Index > 0
         || (Log.FindLast(ChangesBeginning) is { Role: PlaceRole.Entry } first && !IsBeyondRepair(first));
 
-    public bool IsSnapshotHurt => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
+    public bool IsSnapshotCorrupted => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
 
-    public bool IsCopyHurt => Copies.Exists(IsBeyondRepair);
+    public bool IsCopyCorrupted => Copies.Exists(IsBeyondRepair);
 
     /// <summary>
     /// Returns whether the region's corruption exceeds what the storage guarantees to repair, which is one flipped bit in a header, a short record or a short

@@ -40,7 +40,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
 {
     /// <summary>The damage to carry over to the next startup if this one does not complete.</summary>
     public PastHarm Harm { get; } =
-        past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0)
+        past | (before.IsLogCorrupted ? PastHarm.Log : 0) | (before.IsSnapshotCorrupted ? PastHarm.Snapshot : 0) | (before.IsCopyCorrupted ? PastHarm.Copy : 0)
         | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0) | (before.IsLifeHurt ? PastHarm.Life : 0);
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
     /// </summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
         (Harm & (PastHarm.Log | PastHarm.Files | PastHarm.Reach)) != 0 || past.HasFlag(PastHarm.Snapshot)
-        || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
+        || (before.IsSnapshotCorrupted && !IsSnapshotInLog(owed));
 
     /// <summary>
     /// Checks that a failed startup is justified. The term and vote are stored both in the log and in a separate copy, so a node may give up only if neither

@@ -43,7 +43,7 @@ public enum Moment : byte
     /// </summary>
     Change,
 
-    /// <summary>A leader sends part of a snapshot. This moment is selected separately; see <see cref="RotDraw"/>.</summary>
+    /// <summary>A leader sends part of a snapshot. This moment is selected separately; see <see cref="CorruptionGenerator"/>.</summary>
     Sending,
 
     /// <summary>

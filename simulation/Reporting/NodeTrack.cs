@@ -52,7 +52,7 @@ internal sealed class NodeTrack
     {
         NodeFlags flags = node.Node is { } running ? NodeFlags.Up | (running.IsStorageFull ? NodeFlags.DiskIsFull : 0) : 0;
         if (node.Node is not null && node.DiskWorker.IsBusy) flags |= NodeFlags.DiskIsBusy;
-        if (node.IsRotten) flags |= NodeFlags.DiskHasRotted;
+        if (node.IsCorrupted) flags |= NodeFlags.DiskHasRotted;
         if (node.IsBroken) flags |= NodeFlags.IsBroken;
         Set(NodeField.Flags, (long)flags);
         Set(NodeField.PausedUntil, Until(node.PausedUntil, now));

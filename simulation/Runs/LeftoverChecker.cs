@@ -145,7 +145,7 @@ internal static class LeftoverChecker
         if (node.DiskWorker.DroppedBefore != first) return "";
         var highest = new Dictionary<string, long>();
         string lastMending = "";
-        bool hasHadDamage = node.IsRotten;
+        bool hasHadDamage = node.IsCorrupted;
         using SimulatedDisk copy = node.Disk.Copy();
         LogInspection log = LogInspection.Read(copy, (in LoggedRecord record) =>
         {

@@ -128,7 +128,7 @@ internal static class Phases
         world.Divergence.JudgeEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
         if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
-        string rotten = ScrubChecker.FindRot(world, plan);
+        string rotten = ScrubChecker.FindCorruption(world, plan);
         if (rotten.Length > 0) return rotten;
         return Operate(world, plan, bound, quiet);
     }

@@ -13,11 +13,11 @@ namespace DEngine.Simulation.Runs;
 internal static class ScrubChecker
 {
     /// <returns>A description of the corruption that remains, or an empty string if there is none.</returns>
-    public static string FindRot(SimulatedWorld world, RunPlan plan)
+    public static string FindCorruption(SimulatedWorld world, RunPlan plan)
     {
         if (plan.Disk.Scrub is not { } limits) return "";
         SimulatedNode[] rotten =
-            [.. world.Nodes.ToArray().Where(node => node is { IsRotten: true, Aftermath: Aftermath.Whole, Node: not null } && !WaitsOutside(node))];
+            [.. world.Nodes.ToArray().Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !WaitsOutside(node))];
         double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (rotten.Length == 0) return FindSkipped(world, bound);
@@ -40,7 +40,7 @@ internal static class ScrubChecker
                 return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has read again all that it has on disk, and has missed {missed}";
-            if (node.Pages?.FindRot() is { Length: > 0 } page && (!node.HasLostValue || CanBeMended(node)))
+            if (node.Pages?.FindCorruptedPage() is { Length: > 0 } page && (!node.HasLostValue || CanBeMended(node)))
                 return $"SCRUB {node.Id} has read again all that it has on disk, and still uses the damaged {page}";
         }
 
@@ -62,7 +62,7 @@ internal static class ScrubChecker
     /// </summary>
     private static string FindSkipped(SimulatedWorld world, TimeSpan bound)
     {
-        if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsRotten: false, Faults.HasFailedRead: false }) is not { } sound)
+        if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsCorrupted: false, Faults.HasFailedRead: false }) is not { } sound)
             return "";
         DiskTruth truth = sound.ReadTruth(sound.Disk);
         DiskPlace[] ends =

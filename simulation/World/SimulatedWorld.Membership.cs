@@ -73,13 +73,13 @@ internal sealed partial class SimulatedWorld
         int wiped = _nodes.Count(node => HasForgotten(node) || gone.Contains(node));
         if (!Checker.IsFormed && wiped > (_told.Voters.Length - 1) / 2) return false;
         if (!_nodes.Any(node => _told.IsVoter(node.Id) && !HasForgotten(node) && !gone.Contains(node))) return false;
-        return IsQuorumOfAll(node => !gone.Contains(node) && !node.IsGivenUp && !(node.IsRotten && node.IsHurt));
+        return IsQuorumOfAll(node => !gone.Contains(node) && !node.IsGivenUp && !(node.IsCorrupted && node.IsMissingAcknowledgedData));
     }
 
     /// <summary>Returns whether, according to the oracle, the other nodes have everything that a quorum needs.</summary>
     public bool CanDoWithout(int position) =>
         Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsKeptBy(node => node.Position != position)
-        && IsQuorumOfAll(node => node.Position != position && !node.IsHurt && !node.IsGivenUp);
+        && IsQuorumOfAll(node => node.Position != position && !node.IsMissingAcknowledgedData && !node.IsGivenUp);
 
     /// <summary>Returns whether the intact nodes that satisfy the predicate are a quorum in every configuration that may still take effect.</summary>
     public bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>

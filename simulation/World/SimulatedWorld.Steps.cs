@@ -149,7 +149,7 @@ internal sealed partial class SimulatedWorld
                 Queue.After(full.Duration, new SimulationEvent(EventKind.RoomAgain, Number: node.Position));
                 return true;
             case BitRotStep rot:
-                node.Rot(rot.Where, rot.Bytes, rot.IsInValue);
+                node.CorruptSyncedData(rot.Where, rot.Bytes, rot.IsInValue);
                 return true;
             case BadSectorStep sector:
                 node.Wear(sector.Value, sector.Bytes);

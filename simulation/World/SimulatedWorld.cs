@@ -150,7 +150,7 @@ internal sealed partial class SimulatedWorld
 
     public LockHolders Holders { get; }
 
-    public RottenSnapshots Rotten { get; } = new();
+    public CorruptedSnapshotChecker Rotten { get; } = new();
 
     public DivergenceChecker Divergence { get; }
 

@@ -288,7 +288,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// state. Only durable contents are checked.
     /// </summary>
     /// <returns>True if the copy was corrupted and has been durably repaired.</returns>
-    public bool Mend()
+    public bool Repair()
     {
         // A write that failed on a full disk is repeated with the batch that it belongs to.
         if (_isRejected) return false;

@@ -90,9 +90,9 @@ public sealed record LogInspection
         try
         {
             replay.Run(FindNeeded(disk, copy.Reach, sequences));
-            if (!copy.IsThere) throw LogDamage.CopyGone();
-            if (copy.Contradicts(replay.HardState)) throw LogDamage.TwoVotes(replay.HardState, copy.Newest);
-            damage = LogDamage.Of(replay);
+            if (!copy.IsThere) throw LogErrors.CopyGone();
+            if (copy.Contradicts(replay.HardState)) throw LogErrors.TwoVotes(replay.HardState, copy.Newest);
+            damage = LogErrors.Of(replay);
         }
         catch (StorageDamagedException found)
         {

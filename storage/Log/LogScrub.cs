@@ -122,9 +122,9 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             if (!isSound)
             {
                 var place = new RecordPlace(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, options.MendBytesMax);
-                RecordDamage damage = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
+                RecordCorruption damage = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
                 wrong = repair;
-                return damage == RecordDamage.Bit;
+                return damage == RecordCorruption.Bit;
             }
 
             // The record after a region that is marked as lost is chained to the records that were there before.

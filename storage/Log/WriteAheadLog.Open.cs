@@ -31,7 +31,7 @@ public sealed partial class WriteAheadLog
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.MayLackEnd;
 
         // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
-        if (!_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
+        if (!_hardStates.IsThere && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
@@ -74,7 +74,7 @@ public sealed partial class WriteAheadLog
         MarkLost(replay.Lost, replay.End);
         _lossNote.Remove();
         int repairs = replay.Repairs.Count + replay.Headers.Count;
-        string damage = LogDamage.Of(replay);
+        string damage = LogErrors.Of(replay);
         return new LogRecovery(
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed)
@@ -111,8 +111,8 @@ public sealed partial class WriteAheadLog
     /// <summary>Creates a new log in a directory that has none.</summary>
     private LogRecovery Begin()
     {
-        if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogDamage.Gone(_hardStates.Newest);
-        if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogDamage.GoneWithCopy();
+        if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogErrors.Gone(_hardStates.Newest);
+        if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogErrors.GoneWithCopy();
         _life = default(LogLife).Next(_options, isDamaged: false, hasFailed: false);
         _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole, default);
         _files.SyncDirectory();
@@ -131,7 +131,7 @@ public sealed partial class WriteAheadLog
         if (_options.Owner.IsNone) return;
         foreach ((string file, NodeIdentity owner) in _files.Owners().Append((HardStateFile.Name, _hardStates.Owner)))
         {
-            if (!owner.IsNone && owner != _options.Owner) throw LogDamage.Foreign(file, owner, _options.Owner);
+            if (!owner.IsNone && owner != _options.Owner) throw LogErrors.Foreign(file, owner, _options.Owner);
         }
     }
 
@@ -140,9 +140,9 @@ public sealed partial class WriteAheadLog
     /// <param name="copy">The copy's term and vote, or null if a part of the copy cannot be read.</param>
     private HardState Newer(LogReplay replay, HardState? copy)
     {
-        if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogDamage.HardState(replay.Damages[0]);
+        if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogErrors.HardState(replay.Damages[0]);
         HardState newest = _hardStates.Newest;
-        if (_hardStates.Contradicts(replay.HardState)) throw LogDamage.TwoVotes(replay.HardState, newest);
+        if (_hardStates.Contradicts(replay.HardState)) throw LogErrors.TwoVotes(replay.HardState, newest);
         return replay.HardState.IsOlderThan(newest) ? newest : replay.HardState;
     }
 

@@ -55,7 +55,7 @@ public sealed partial class WriteAheadLog
     private ScrubStep EndPass()
     {
         _scrub.Begin();
-        bool isMended = _hardStates.Mend();
+        bool isMended = _hardStates.Repair();
         return new ScrubStep(2 * HardStateFile.SlotBytes, EndsPass: true, isMended ? $"{HardStateFile.Name}, the copy of the term and vote" : "");
     }
 

@@ -21,12 +21,12 @@ internal sealed class LostValues
     public int Count => _lost.Count;
 
     /// <summary>The size of the repaired values that came from peers. Those that came from memory are limited by the cache.</summary>
-    public long MendedBytes => _mended.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
+    public long RepairedBytes => _mended.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
 
     public void Add(in Row record, Page page, string damage) => _ = _lost.TryAdd(record.Address, new Place(record, page, damage));
 
     /// <summary>Keeps a copy of a value that is missing from its page, until the page is rewritten.</summary>
-    public void AddMended(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
+    public void AddRepaired(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
         _ = _mended.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
@@ -37,16 +37,16 @@ internal sealed class LostValues
     /// <param name="record">One of the <see cref="Records"/> of this state, or of a state that this one has replaced.</param>
     /// <param name="value">A copy that matches the row's digest.</param>
     /// <returns>False if the row's value is not lost.</returns>
-    public bool TryMend(in Row record, ReadOnlySpan<byte> value)
+    public bool TryRepair(in Row record, ReadOnlySpan<byte> value)
     {
         if (_lost.Find(record.Address) is not { } lost || !lost.Record.IsSameVersion(record)) return false;
-        AddMended(record, lost.Page, value, isFromPeer: true);
+        AddRepaired(record, lost.Page, value, isFromPeer: true);
         Remove(record);
         return true;
     }
 
     /// <returns>The repaired value, or null if there is none for this address.</returns>
-    public ReadOnlyMemory<byte>? FindMended(long address) => _mended.Find(address)?.Value;
+    public ReadOnlyMemory<byte>? FindRepaired(long address) => _mended.Find(address)?.Value;
 
     /// <summary>Whether a page has a lost value, so that it cannot be rewritten.</summary>
     public bool HasLostIn(Page page) => HasIn(_lost, page);

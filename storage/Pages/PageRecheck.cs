@@ -100,7 +100,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
     private bool IsLost(FailedRead failed) => failed.Record is { } record && _volume.Lost.Has(record);
 
-    private bool IsNeeded(Page page, in Row record) => page.HasAlive(record.Address) && _volume.Lost.FindMended(record.Address) is null;
+    private bool IsNeeded(Page page, in Row record) => page.HasAlive(record.Address) && _volume.Lost.FindRepaired(record.Address) is null;
 
     private bool IsRejected(FailedRead failed)
     {

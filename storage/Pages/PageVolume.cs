@@ -69,7 +69,7 @@ internal sealed class PageVolume : IValueStore
     }
 
     public ReadOnlyMemory<byte>? FindInMemory(in Row row) =>
-        row.TryGetValue(out ReadOnlyMemory<byte> value) || Cache.TryFind(row.Address, out value) ? value : Lost.FindMended(row.Address);
+        row.TryGetValue(out ReadOnlyMemory<byte> value) || Cache.TryFind(row.Address, out value) ? value : Lost.FindRepaired(row.Address);
 
     public ReadOnlyMemory<byte> Load(in Row row)
     {
@@ -120,7 +120,7 @@ internal sealed class PageVolume : IValueStore
             return;
         }
 
-        Lost.AddMended(record, page, value.Span);
+        Lost.AddRepaired(record, page, value.Span);
         Failed.Remove(record);
     }
 

@@ -21,7 +21,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// The memory limit for repaired values, in minimum page sizes. A repaired value stays in memory until the rest of its page is repaired, and a page may be
     /// eight times the minimum size.
     /// </summary>
-    private const int MendedPagesMax = 9;
+    private const int RepairedPagesMax = 9;
 
     /// <summary>The approximate memory size of one change.</summary>
     private const int ChangeBytes = 256;
@@ -72,11 +72,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public bool HasUndecidedReads => _volume.Failed.HasUndecided;
 
-    public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
+    public bool HasRepairCapacity => _volume.Lost.RepairedBytes < (long)RepairedPagesMax * _files.Options.PageBytes;
 
     public (Row Record, string Damage)? FirstLost => _volume.Lost.First;
 
-    public string? Damage => FirstLost?.Damage;
+    public string? Corruption => FirstLost?.Damage;
 
     public long DiskBytes => _volume.DiskBytes;
 
@@ -180,9 +180,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public bool IsUnreadable(in Row row) => _volume.Lost.Has(row) || MayBeReadAgain(row);
 
-    public bool TryMend(in Row row, ReadOnlySpan<byte> value)
+    public bool TryRepair(in Row row, ReadOnlySpan<byte> value)
     {
-        if (!_volume.Lost.TryMend(row, value)) return false;
+        if (!_volume.Lost.TryRepair(row, value)) return false;
         _volume.Failed.Remove(row);
         _volume.WantsSave = true;
         return true;

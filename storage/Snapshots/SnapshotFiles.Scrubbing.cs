@@ -96,9 +96,9 @@ public sealed partial class SnapshotFiles
         _damaged.Add(last);
         DropSent(last);
         if (_scrubbed?.Last == last) EndScrub();
-        if (IsNewest(last)) return LogDamage.NewestSnapshot(name, offset, last.Index);
+        if (IsNewest(last)) return LogErrors.NewestSnapshot(name, offset, last.Index);
         TrySetAside(last);
-        return LogDamage.OlderSnapshot(name, offset, last.Index);
+        return LogErrors.OlderSnapshot(name, offset, last.Index);
     }
 
     /// <summary>Returns true if there is no newer snapshot. A received snapshot counts as newer only after the node has decided to keep it.</summary>

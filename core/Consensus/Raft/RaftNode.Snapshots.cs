@@ -40,8 +40,8 @@ public sealed partial class RaftNode
     /// </summary>
     public long DropDue
     {
-        get => _compaction.DamagedThrough;
-        set => _compaction.DamagedThrough = value;
+        get => _compaction.CorruptedThrough;
+        set => _compaction.CorruptedThrough = value;
     }
 
     /// <summary>The current size limit of the log, in bytes. Above it, every entry that a snapshot covers is compacted.</summary>

@@ -22,7 +22,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     private bool _isDropOwed = true;
 
     /// <summary>The last index of a part of the log that is corrupted on disk. That part is dropped as soon as a snapshot covers it (Y4).</summary>
-    public long DamagedThrough { get; set; }
+    public long CorruptedThrough { get; set; }
 
     /// <summary>Returns the size that the log may reach before everything that a snapshot covers is dropped.</summary>
     public long BytesMax(long snapshotBytes, bool isSendingSnapshot) =>
@@ -48,7 +48,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     {
         Invariant.Holds(snapshotIndex <= log.LastIndex, "log and snapshot join (K4)", snapshotIndex, log.LastIndex);
         long through = Math.Min(snapshotIndex - policy.RetainedEntries, transferIndex);
-        bool isDamaged = DamagedThrough > log.Base.Index && DamagedThrough <= snapshotIndex;
+        bool isDamaged = CorruptedThrough > log.Base.Index && CorruptedThrough <= snapshotIndex;
         if (isDamaged || (keepsLeast && retainedBytes == 0)) through = snapshotIndex;
         else if (keepsLeast) through = Math.Min(snapshotIndex, Math.Max(through, LastToDrop(log, snapshotIndex, retainedBytes)));
         through = Math.Min(through, appliedIndex);

@@ -92,7 +92,7 @@ internal abstract class ArchiveJob
         public bool IsFileMissing { get; set; }
 
         /// <summary>Whether a source file is corrupted, so that no restore can get past it.</summary>
-        public bool IsFileDamaged { get; set; }
+        public bool IsFileCorrupted { get; set; }
     }
 
     /// <summary>Lists the files of one cluster, and finds those that no point within the period before <paramref name="now"/> needs.</summary>

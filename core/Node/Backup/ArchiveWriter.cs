@@ -150,7 +150,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job.IsLong) (_long, _retainedAtCapture) = (null, null);
         else _short = null;
         if (job is ArchiveJob.Run) Runs.OnRunEnded();
-        if (job is { Failure: not null } and not ArchiveJob.Merge { IsFileDamaged: false }) Failures++;
+        if (job is { Failure: not null } and not ArchiveJob.Merge { IsFileCorrupted: false }) Failures++;
         if (!IsWriting || job.Begun.Term != _term)
         {
             if (_isLeaving && job is ArchiveJob.Run last) OnLastRun(last, now);
@@ -313,7 +313,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _merges.OnDone(job, now);
         if (job.IsFileMissing) SurveyBy(now);
-        if (job.IsFileDamaged) Fulls.OnDamaged(job.Sources[^1].Last.Index);
+        if (job.IsFileCorrupted) Fulls.OnCorrupted(job.Sources[^1].Last.Index);
     }
 
     private void OnSurveyed(ArchiveJob.Survey job, TimeSpan now)

@@ -55,7 +55,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
 
     public void BeginTerm() => (Newest, DueSince, _damagedIndex) = (null, null, 0);
 
-    public void OnDamaged(long lastIndex) => _damagedIndex = Math.Max(_damagedIndex, lastIndex);
+    public void OnCorrupted(long lastIndex) => _damagedIndex = Math.Max(_damagedIndex, lastIndex);
 
     public void OnRun(long bytes) => _bytesSince += bytes;
 

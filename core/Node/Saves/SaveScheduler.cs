@@ -161,7 +161,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     /// Records that a snapshot is corrupted. Only the snapshot on which the log is based has to be replaced, because older and rejected snapshots are not
     /// needed.
     /// </summary>
-    public void OnSnapshotDamaged(SnapshotId snapshot)
+    public void OnSnapshotCorrupted(SnapshotId snapshot)
     {
         if (snapshot.Last.Index == raft.Snapshot.Last.Index) _damagedSnapshotIndex = snapshot.Last.Index;
     }

@@ -7,7 +7,7 @@ internal static class PageAdvice
 {
     public const string ToGiveUpValue = "put or delete the key, run 'dengine compact' with the revision of that write, and then run 'dengine defrag'";
 
-    public const string ToMendOrRestore =
+    public const string ToRepairOrRestore =
         $"restore an intact copy of the file; or {ToGiveUpValue}; or restore with 'dengine snapshot restore', "
         + "from the archive if the cluster has one, or otherwise from a backup.";
 
@@ -18,7 +18,7 @@ internal static class PageAdvice
 
     public const string ForPeers = $"The node will fetch the value from another member. If no member has it, {ToGiveUpValue}.";
 
-    public const string ForRunningLoneNode = $"No other voter has the data, so {ToMendOrRestore}";
+    public const string ForRunningLoneNode = $"No other voter has the data, so {ToRepairOrRestore}";
 
     public const string ForWaitingLoneNode =
         "No other voter has the data, and later writes are blocked until that write is applied. The node continues automatically when the file is "

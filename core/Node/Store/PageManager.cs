@@ -51,7 +51,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     /// <summary>The last corruption that was logged, or null if there was none or its end has been logged.</summary>
     private string? _toldDamage;
     private TimeSpan _nextTellAt;
-    private bool _hasMendedDuringFetch;
+    private bool _hasRepairedDuringFetch;
     private TimeSpan _damagedSince;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
     private TimeSpan _nextWantAt;
@@ -112,7 +112,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         var entries = new Entry[Math.Min(store.Engine.Limits.Of(StepLimit.FetchedEntries, ValueFetch.EntriesMax), raft.Log.LastIndex + 1 - index)];
         for (int i = 0; i < entries.Length; i++) entries[i] = raft.Log[index + i];
         ValueFetch fetch = _fetch = store.BeginFetch(entries);
-        _hasMendedDuringFetch = false;
+        _hasRepairedDuringFetch = false;
         raft.OnReadBegun(now);
         if (!mayBlock)
         {
@@ -136,18 +136,18 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         _fetch = null;
         if (fetch.Source != store.Engine.Keys.Values) return;
         _failedFetches = fetch.IsReadFailure ? _failedFetches + 1 : 0;
-        if (fetch.Damage is not null) _failedIndex = applier.AppliedIndex + 1;
-        if (_failedFetches == 1) ports.Observer.OnEvent(new PageUnreadable(fetch.Damage!));
-        if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
+        if (fetch.Corruption is not null) _failedIndex = applier.AppliedIndex + 1;
+        if (_failedFetches == 1) ports.Observer.OnEvent(new PageUnreadable(fetch.Corruption!));
+        if (fetch.Corruption is null) store.Engine.Held.Take(fetch.Values);
         else if (fetch.IsReadFailure) _fetchAgainAt = now + options.ElectionTimeoutMin;
-        else if (HasPeers) _stuckIn = _hasMendedDuringFetch ? null : fetch.Source;
+        else if (HasPeers) _stuckIn = _hasRepairedDuringFetch ? null : fetch.Source;
         else throw new StorageDamagedException(
-            $"{fetch.Damage}. The store therefore cannot read a key's value that it needs to apply a committed log entry. {PageAdvice.ForLoneNode}");
+            $"{fetch.Corruption}. The store therefore cannot read a key's value that it needs to apply a committed log entry. {PageAdvice.ForLoneNode}");
     }
 
     public void OnValueResponse(in ValueResponse answer, ReadOnlySpan<byte> value)
     {
-        if (_repair.OnAnswer(answer, value)) (_stuckIn, _fetchAgainAt, _hasMendedDuringFetch) = (null, null, true);
+        if (_repair.OnAnswer(answer, value)) (_stuckIn, _fetchAgainAt, _hasRepairedDuringFetch) = (null, null, true);
     }
 
     public void OnRechecked(ReadRecheck recheck, TimeSpan now)
@@ -216,7 +216,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         if (!raft.IsLeader) _failedOffers = 0;
         if (!raft.IsLeader || now < _nextHandOverAt) return;
         bool staysUnreadable = (_fetchAgainAt is not null && _failedFetches > RepairTimeouts) || _failedOffers > RepairTimeouts;
-        if (!staysUnreadable && (!IsDamaged || store.Damage is null)) return;
+        if (!staysUnreadable && (!IsDamaged || store.Corruption is null)) return;
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 

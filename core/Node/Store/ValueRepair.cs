@@ -33,7 +33,7 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
         if (_hasHeardAnswer) (_windowEndsAt, _hasHeardAnswer) = (now + patience, false);
         if (_window.Count > 0 && now < _windowEndsAt) return;
         _window.Clear();
-        if (!store.HasRoomToMend) return;
+        if (!store.HasRepairCapacity) return;
         if (_round.Count == 0)
         {
             foreach (Row lost in store.Lost.OrderBy(static lost => lost.Address)) _round.Enqueue(lost);
@@ -57,7 +57,7 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     {
         _hasHeardAnswer = true;
         return _window.TryGetValue(answer.Digest, out Row lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
-            && _window.Remove(answer.Digest) && store.TryMend(lost, value);
+            && _window.Remove(answer.Digest) && store.TryRepair(lost, value);
     }
 
     /// <summary>Discards the outstanding requests.</summary>

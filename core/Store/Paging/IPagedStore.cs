@@ -20,13 +20,13 @@ internal interface IPagedStore : IStore
     bool HasUndecidedReads { get; }
 
     /// <summary>A description of a value that can no longer be read, or null if none is known.</summary>
-    string? Damage { get; }
+    string? Corruption { get; }
 
-    /// <summary>The description in <see cref="Damage"/>, together with the version that it describes.</summary>
+    /// <summary>The description in <see cref="Corruption"/>, together with the version that it describes.</summary>
     (Row Record, string Damage)? FirstLost { get; }
 
-    /// <summary>False while the repaired values that <see cref="TryMend"/> has accepted use up their memory budget.</summary>
-    bool HasRoomToMend { get; }
+    /// <summary>False while the repaired values that <see cref="TryRepair"/> has accepted use up their memory budget.</summary>
+    bool HasRepairCapacity { get; }
 
     long DiskBytes { get; }
 
@@ -76,7 +76,7 @@ internal interface IPagedStore : IStore
     /// lost.
     /// </summary>
     /// <returns>False if the version is not lost.</returns>
-    bool TryMend(in Row row, ReadOnlySpan<byte> value);
+    bool TryRepair(in Row row, ReadOnlySpan<byte> value);
 
     /// <summary>Returns a job that deletes the files that readers have released, or null if there are none.</summary>
     StoreJob? BeginSweep();

@@ -20,7 +20,7 @@ internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
     public IValueStore Source { get; } = view.Root.Values;
 
     /// <summary>The reason that a value could not be read, or null if all values were read.</summary>
-    public string? Damage { get; private set; }
+    public string? Corruption { get; private set; }
 
     /// <summary>Whether the read failed with an I/O error, so that a later fetch may succeed.</summary>
     public bool IsReadFailure { get; private set; }
@@ -31,7 +31,7 @@ internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
         using (view)
         {
             StorageDamagedException? failure = Gather();
-            (Damage, IsReadFailure) = (failure?.Message, failure is { IsReadFailure: true });
+            (Corruption, IsReadFailure) = (failure?.Message, failure is { IsReadFailure: true });
         }
 
         return false;

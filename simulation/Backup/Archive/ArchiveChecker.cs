@@ -52,7 +52,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void OnStarted(SimulatedNode node)
     {
         RaftNode raft = node.Node!.Raft;
-        if (!node.IsWitness && (node.IsHurt || raft.IsRecovering || raft.Log.Base == raft.Snapshot.Last) && raft.Log.Base.Index > 0) Forfeit(raft.Log.Base.Index);
+        if (!node.IsWitness && (node.IsMissingAcknowledgedData || raft.IsRecovering || raft.Log.Base == raft.Snapshot.Last) && raft.Log.Base.Index > 0) Forfeit(raft.Log.Base.Index);
     }
 
     public void OnSubmitted(SimulatedNode node, ArchiveJob job)

@@ -49,7 +49,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.CheckHoles();
         Within("the last point", JudgeLastPointAsOperator);
-        archive.Files.MoveDamagedOut();
+        archive.Files.RemoveCorruptedFiles();
         Within("the last point", JudgeLastCommands);
         return "";
     }
@@ -57,7 +57,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     public void JudgeAll()
     {
         if (world.Divergence.WrongCount > 0) return;
-        archive.Files.MoveDamagedOut();
+        archive.Files.RemoveCorruptedFiles();
         var listed = ArchiveCatalog.Read(archive.Files);
         var ever = ArchiveCatalog.Read(archive.Files.Copy!);
         foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => JudgeSpan(archive.Files.Copy!, span));
@@ -92,7 +92,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         {
             JudgeLastPoint();
         }
-        catch (InvalidDataException refusal) when (archive.Files.MoveDamagedOut(refusal.Message))
+        catch (InvalidDataException refusal) when (archive.Files.RemoveCorruptedFiles(refusal.Message))
         {
             JudgeLastPointAsOperator();
         }

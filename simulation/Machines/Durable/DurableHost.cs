@@ -33,7 +33,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (random.Chance(FaultChance()) && Disk.Directories.Length > 0)
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
-            Disk.Harm((FileFault)random.Next(Enum.GetValues<FileFault>().Length), other, ref random);
+            Disk.InjectFault((FileFault)random.Next(Enum.GetValues<FileFault>().Length), other, ref random);
             world.Contents.Add(Quantity.MachineFileFaults);
         }
 
@@ -101,7 +101,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// </summary>
     private bool IsCheckpointOutdated(Replica replica)
     {
-        if (!node.IsRotten || replica.LastGoodState?.Header.Files is not { } files) return false;
+        if (!node.IsCorrupted || replica.LastGoodState?.Header.Files is not { } files) return false;
         string directory = MachineDisk.NameOf(replica.Name, files.Directory);
         return !Disk.Files.Exists(directory)
             || (Says(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);

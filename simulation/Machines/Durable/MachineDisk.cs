@@ -79,7 +79,7 @@ internal sealed class MachineDisk
     /// <param name="fault">What happens to every directory.</param>
     /// <param name="other">The disk of another node.</param>
     /// <param name="random">Chooses the bit to flip.</param>
-    public void Harm(FileFault fault, MachineDisk other, ref DeterministicRandom random)
+    public void InjectFault(FileFault fault, MachineDisk other, ref DeterministicRandom random)
     {
         foreach (string name in Directories)
         {

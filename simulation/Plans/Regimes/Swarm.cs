@@ -33,7 +33,7 @@ internal static class Swarm
 
         // Several of a profile's features require processes to be terminated.
         plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingDraw.Draw(plan, scale) : ofRegime;
-        plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
+        plan = PartsDraw.Draw(CorruptionGenerator.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = PreferenceDraw.Draw(LostVolumeDraw.Draw(plan));
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
@@ -53,7 +53,7 @@ internal static class Swarm
             < 13 => LoadRegimes.Crowd(plan, scale, ref random),
             < 16 => LoadRegimes.ShortLives(plan, scale, ref random),
             16 => LoadRegimes.Lockstep(plan, scale, ref random),
-            17 => DamageRegimes.LeaveGaps(plan, scale, ref random),
+            17 => CorruptionFaultProfiles.LeaveGaps(plan, scale, ref random),
             _ => plan,
         };
 

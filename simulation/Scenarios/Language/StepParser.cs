@@ -426,7 +426,7 @@ internal sealed class StepParser(RunPlan plan)
         PlaceRole? role = words.Skip("First") ? null : ReadName<PlaceRole>(words);
         int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;
         words.Expect("with");
-        return new DamageStep(node, role, back, ReadName<Harm>(words));
+        return new DamageStep(node, role, back, ReadName<CorruptionKind>(words));
     }
 
     public static T ReadName<T>(Words words)

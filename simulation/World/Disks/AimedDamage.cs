@@ -23,7 +23,7 @@ internal static class AimedDamage
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
         // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.
-        bool IsNoTear(DiskPlace place) => step.Harm == Harm.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
+        bool IsNoTear(DiskPlace place) => step.Harm == CorruptionKind.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
     }
 
@@ -42,21 +42,21 @@ internal static class AimedDamage
             .SequenceEqual(disk.Peek(place.File).Skip(place.Offset).Take(place.Length));
     }
 
-    public static void Apply(SimulatedDisk disk, DiskPlace place, Harm harm, ref DeterministicRandom random)
+    public static void Apply(SimulatedDisk disk, DiskPlace place, CorruptionKind harm, ref DeterministicRandom random)
     {
         byte[] content = disk.Peek(place.File);
 
         // Half of the time, start within the leading header fields.
-        int from = harm is Harm.Bit or Harm.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
-        int count = harm switch { Harm.Bit => 1, Harm.Garbage => (int)random.Between(1, 40), _ => place.Length };
+        int from = harm is CorruptionKind.Bit or CorruptionKind.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
+        int count = harm switch { CorruptionKind.Bit => 1, CorruptionKind.Garbage => (int)random.Between(1, 40), _ => place.Length };
         int shift = place.Offset >= place.Length ? -place.Length : place.Length;
         for (int at = place.Offset + from; at < place.Offset + Math.Min(place.Length, from + count); at++)
         {
             long flips = harm switch
             {
-                Harm.Bit => 1 << (int)random.Next(8),
-                Harm.Garbage => random.Between(1, 255),
-                Harm.Zeros => content[at],
+                CorruptionKind.Bit => 1 << (int)random.Next(8),
+                CorruptionKind.Garbage => random.Between(1, 255),
+                CorruptionKind.Zeros => content[at],
                 _ => content[at] ^ content[(at + shift) % content.Length],
             };
             for (int bit = 0; bit < 8; bit++)

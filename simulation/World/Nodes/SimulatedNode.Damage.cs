@@ -43,7 +43,7 @@ internal sealed partial class SimulatedNode
     public bool HasScrubbed => _passes[0] >= PassesOwed && _passes[1] >= PassesOwed;
 
     /// <summary>Corrupts one bit, or the given number of bytes, of data that was synced long enough ago. Returns false if there is no such data yet.</summary>
-    public bool Rot(long where, int bytes, bool isInValue = false)
+    public bool CorruptSyncedData(long where, int bytes, bool isInValue = false)
     {
         if ((!isInValue ? Faults.Locate(Disk, where) : Node is null ? null : Pages?.LocateValue(where)) is not { } place) return false;
         byte[] content = Disk.Peek(place.File);
@@ -92,15 +92,15 @@ internal sealed partial class SimulatedNode
 
         // Flipped bits survive a power loss. If the power loss restored an older copy underneath them, the three copies would combine into a fourth one with a
         // valid checksum.
-        bool mayForge = step.Harm == Harm.Misdirected && place.Role == PlaceRole.Copy && !AimedDamage.IsDurable(Disk, place);
-        AimedDamage.Apply(Disk, place, mayForge ? Harm.Garbage : step.Harm, ref random);
+        bool mayForge = step.Harm == CorruptionKind.Misdirected && place.Role == PlaceRole.Copy && !AimedDamage.IsDurable(Disk, place);
+        AimedDamage.Apply(Disk, place, mayForge ? CorruptionKind.Garbage : step.Harm, ref random);
         return true;
     }
 
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
-    public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && CreateStartupChecker().Harm != PastHarm.None) || HasLostValue;
+    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastHarm.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
     public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
@@ -113,7 +113,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
-        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsRotten && CreateStartupChecker().Harm != PastHarm.None);
+        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastHarm.None);
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
@@ -136,7 +136,7 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { IsRotten = true };
         if (PageName.TryParse(file, out long page)) _hitPages.Add(page);
         _world.Contents.Add(Quantity.Damages);
-        Home.Rotten.OnRot(Id, file, Disk.Peek(file));
+        Home.Rotten.OnCorrupting(Id, file, Disk.Peek(file));
         _hasNewDamage = true;
         _passes.AsSpan().Clear();
         DamageCount++;
@@ -147,7 +147,7 @@ internal sealed partial class SimulatedNode
     {
         // A torn write may have been mistaken for corruption.
         Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Whole;
-        if ((IsRotten || Durable.SaysRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
+        if ((IsCorrupted || Durable.SaysRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
     }
 
     /// <summary>Tries a startup on a copy of the disk. Returns a description of the corruption that it finds, or an empty string if there is none.</summary>
@@ -188,7 +188,7 @@ internal sealed partial class SimulatedNode
 
     private void BeforeScrub()
     {
-        _wasLogHurt |= _hasNewDamage && ReadTruth(Disk).IsLogHurt;
+        _wasLogHurt |= _hasNewDamage && ReadTruth(Disk).IsLogCorrupted;
         _hasNewDamage = false;
     }
 
@@ -199,7 +199,7 @@ internal sealed partial class SimulatedNode
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
 
         // From the node's point of view a failed read is corruption, so each failed read justifies one report.
-        bool isTrue = IsRotten && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
+        bool isTrue = IsCorrupted && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
         if (!isTrue && ++_readsReported > Faults.FailedReads)
             throw new ViolationException($"SCRUB {Id} reports damage where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
     }

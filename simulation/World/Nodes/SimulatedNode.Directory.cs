@@ -33,7 +33,7 @@ internal sealed partial class SimulatedNode
     public TimeSpan EmptySince { get; set; } = TimeSpan.MinValue / 2;
 
     /// <summary>Whether any synced data has been corrupted.</summary>
-    public bool IsRotten => _truth.IsRotten;
+    public bool IsCorrupted => _truth.IsRotten;
 
     /// <summary>Whether the node has found corruption in its log and no longer starts, so that the other nodes must do without it.</summary>
     public bool IsBroken

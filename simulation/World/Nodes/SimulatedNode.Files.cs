@@ -19,7 +19,7 @@ internal sealed partial class SimulatedNode
     private Holdings Holdings => _store!.Holdings;
 
     /// <summary>Whether the disk has never been corrupted or short of space, so that the node has no reason to discard what it keeps for a recovery.</summary>
-    private bool IsDiskAtEase => !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
+    private bool IsDiskAtEase => !IsCorrupted && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
 
     /// <summary>Captures the state for a backup. The caller disposes of the capture, so it does not count among the node's open resources.</summary>
     public SnapshotCapture CaptureForBackup()

@@ -63,7 +63,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
         if (Pages is not { } pages) return true;
         if (!pages.TryRead(key, out KeyValueRecord? given))
-            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, and nothing is damaged: {pages.Store.Damage}");
+            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, and nothing is damaged: {pages.Store.Corruption}");
         _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
         return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves another value than it has written");
     }

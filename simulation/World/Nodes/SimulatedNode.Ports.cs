@@ -276,13 +276,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotResult()
     {
         long applied = Running.AppliedIndex;
-        bool wasDamaged = Pages?.Store.Damage is not null;
+        bool wasDamaged = Pages?.Store.Corruption is not null;
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
         if (result is SnapshotResult.Reloaded) _world.Contents.Add(Quantity.ReloadedStores);
         _conduct!.OnResult(result, Now);
-        if (!IsRotten && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
+        if (!IsCorrupted && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
         if (result is SnapshotResult.BytesRead read) Holdings.OnLent(read.Bytes);
         Running.OnSnapshot(result, Now);
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
@@ -291,7 +291,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
-        bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
+        bool isMended = wasDamaged && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
         if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
@@ -321,7 +321,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         ScrubStep step = _worker.Scrub();
         if (step.EndsPass) _world.Contents.Add(Quantity.Scrubs);
         OnScrubbed(step, isLog: true);
-        if (!IsRotten) _world.Limits.OnLogScrubbed(Id, step.Bytes);
+        if (!IsCorrupted) _world.Limits.OnLogScrubbed(Id, step.Bytes);
         if (step.DropThrough == 0) return;
         Running.OnLogDamaged(step.DropThrough, Now);
         OnInput();
@@ -329,10 +329,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void OnSnapshotScrub()
     {
-        IReadOnlyList<string> before = IsRotten ? Disk.Shown() : [];
+        IReadOnlyList<string> before = IsCorrupted ? Disk.Shown() : [];
         Syncs.BeginScrub();
         OnScrubbed(_snapshots.Scrub(), isLog: false);
-        if (IsRotten) RottenSnapshots.JudgeFind(Id, before, Disk.Shown());
+        if (IsCorrupted) CorruptedSnapshotChecker.JudgeFind(Id, before, Disk.Shown());
     }
 
     /// <summary>Returns the current value of a key in the node's store, or null if the key is absent.</summary>
@@ -414,7 +414,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _unansweredOfHost.Remove(token);
 
         // A single node rejects a write that needs a value which it has just failed to read.
-        bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
+        bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;

@@ -100,7 +100,7 @@ internal sealed partial class SimulatedNode : IStopView
     /// <summary>Checks that a node that shut down gracefully finds no torn writes at startup.</summary>
     private void JudgeStart(NodeRecovery recovery, bool wasAsStopped)
     {
-        if (wasAsStopped && !IsRotten && recovery.Storage.TornBytes > 0)
+        if (wasAsStopped && !IsCorrupted && recovery.Storage.TornBytes > 0)
             throw new ViolationException($"STOP {Id} has stopped in order, and finds {recovery.Storage.TornBytes} bytes that are torn");
         _logBytesAtStop = null;
     }

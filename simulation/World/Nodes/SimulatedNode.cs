@@ -223,7 +223,7 @@ internal sealed partial class SimulatedNode
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
-        StartupChecker? judge = IsRotten || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
+        StartupChecker? judge = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Harm = judge?.Harm ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });

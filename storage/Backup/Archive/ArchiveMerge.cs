@@ -23,7 +23,7 @@ internal static class ArchiveMerge
         }
         catch (InvalidDataException damage)
         {
-            job.IsFileDamaged = true;
+            job.IsFileCorrupted = true;
             throw new IOException(damage.Message, damage);
         }
 
@@ -57,7 +57,7 @@ internal static class ArchiveMerge
         {
             // Delete the merged file, because a reader would prefer it to the intact runs. It stays if another leader has already replaced those runs with a
             // file of the same name.
-            ArchiveDamage.Open(archive, firstSource).Dispose();
+            ArchiveErrors.Open(archive, firstSource).Dispose();
             archive.Delete([merged.Name]);
             throw new IOException($"The merged file {merged.Name} failed verification after it was written, so the original log files are kept.", damage);
         }

@@ -149,12 +149,12 @@ internal sealed class ArchiveReplay : IDisposable
     {
         var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
         {
-            if (!chunk.IsSound) throw ArchiveDamage.Of(_archive, full, $"the chunk at offset {chunk.Offset} differs from what was written");
+            if (!chunk.IsSound) throw ArchiveErrors.Of(_archive, full, $"the chunk at offset {chunk.Offset} differs from what was written");
             if (chunk.Section == SnapshotSection.End) return;
             restore.Read(chunk.Section, piece);
             if (chunk.Section == SnapshotSection.State && MachineName.Of(piece) is not null) _machineParts.Write(chunk.Section, piece);
         });
-        using Stream source = ArchiveDamage.Open(_archive, full);
+        using Stream source = ArchiveErrors.Open(_archive, full);
         byte[] buffer = new byte[64 << 10];
         for (int count; (count = source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)) > 0; OnRead?.Invoke(count))
         {
@@ -163,9 +163,9 @@ internal sealed class ArchiveReplay : IDisposable
         }
 
         verifier.Complete();
-        if (!verifier.IsWhole) throw ArchiveDamage.Of(_archive, full, char.ToLowerInvariant(verifier.Damage[0][0]) + verifier.Damage[0][1..]);
+        if (!verifier.IsWhole) throw ArchiveErrors.Of(_archive, full, char.ToLowerInvariant(verifier.Damage[0][0]) + verifier.Damage[0][1..]);
         if (verifier.IsOld || verifier.Last != full.Last.Position || restore.ArchivedMembers is null || restore.Digest.Applied != full.Last.Digest)
-            throw ArchiveDamage.Of(_archive, full, "its content does not match its file name");
+            throw ArchiveErrors.Of(_archive, full, "its content does not match its file name");
     }
 
     private void ReadNextRun()

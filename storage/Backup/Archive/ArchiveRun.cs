@@ -106,7 +106,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     {
         ReadOnlyMemory<byte> bytes = ReadBytes(archive, file), content = bytes[..^sizeof(uint)];
         if (Crc32C.Compute(content.Span, ChecksumOf(file.Name)) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span[content.Length..]))
-            throw ArchiveDamage.Of(archive, file, "its checksum does not match, so it was truncated, modified or renamed");
+            throw ArchiveErrors.Of(archive, file, "its checksum does not match, so it was truncated, modified or renamed");
         ArchiveRun? run = file.Tier == 0
             ? content.Span.StartsWith(Magic) ? Parse(content[Magic.Length..], file) : null
             : content.Span.StartsWith(MergedMagic) ? ParseMerged(content.Span[MergedMagic.Length..], file) : null;
@@ -127,13 +127,13 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         if (count <= FileBytesMax)
         {
             var bytes = new ArrayBufferWriter<byte>((int)file.Bytes + 1);
-            using Stream source = ArchiveDamage.Open(archive, file);
+            using Stream source = ArchiveErrors.Open(archive, file);
             while (bytes.WrittenCount <= FileBytesMax && source.Read(bytes.GetSpan()) is > 0 and var read) bytes.Advance(read);
             count = bytes.WrittenCount;
             if (count >= Magic.Length + sizeof(uint) && count <= FileBytesMax) return bytes.WrittenMemory;
         }
 
-        throw ArchiveDamage.Of(archive, file, $"its size of {count} bytes is not valid for a log file");
+        throw ArchiveErrors.Of(archive, file, $"its size of {count} bytes is not valid for a log file");
     }
 
     private static ArchiveRun? ParseMerged(ReadOnlySpan<byte> compressed, ArchiveFile file)

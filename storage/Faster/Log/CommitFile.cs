@@ -85,7 +85,7 @@ internal sealed class CommitFile : IDisposable
         // The two copies of a commit are Turns positions apart.
         if (newest is not null && (unreadable & unreadable >> Turns) == 0) return new CommitFile(file, newest, unreadable);
         file.Dispose();
-        throw FasterLogDamage.Commit(Name);
+        throw FasterLogErrors.Commit(Name);
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ public sealed partial class FasterLogStorage
         }
 
         bool isMade = CommitFile.IsIn(_disk);
-        if (!isMade && DeviceFile.List(_disk, Prefix) is [int first, ..]) throw FasterLogDamage.NoCommit(CommitFile.Name, DeviceFile.Of(Prefix, first));
+        if (!isMade && DeviceFile.List(_disk, Prefix) is [int first, ..]) throw FasterLogErrors.NoCommit(CommitFile.Name, DeviceFile.Of(Prefix, first));
         _commits = isMade ? CommitFile.Open(_disk) : CommitFile.Create(_disk, FirstCommit());
         FasterCommit commit = _commits.Newest;
         CheckOwner(commit);
@@ -53,7 +53,7 @@ public sealed partial class FasterLogStorage
     private void CheckOwner(FasterCommit commit)
     {
         if (_options.Owner.IsNone || commit.Owner.IsNone || commit.Owner == _options.Owner) return;
-        throw LogDamage.Foreign(CommitFile.Name, commit.Owner, _options.Owner);
+        throw LogErrors.Foreign(CommitFile.Name, commit.Owner, _options.Owner);
     }
 
     private FasterCommit FirstCommit() => new()
@@ -79,9 +79,9 @@ public sealed partial class FasterLogStorage
         {
             long bytes = Math.Min(until - (segment * commit.Sizes.Segment), commit.Sizes.Segment);
             string name = DeviceFile.Of(Prefix, (int)segment);
-            if (!_disk.Exists(name)) throw FasterLogDamage.Missing(name, bytes, length: -1);
+            if (!_disk.Exists(name)) throw FasterLogErrors.Missing(name, bytes, length: -1);
             using IDiskFile file = _disk.Open(name);
-            if (file.Length < bytes) throw FasterLogDamage.Missing(name, bytes, file.Length);
+            if (file.Length < bytes) throw FasterLogErrors.Missing(name, bytes, file.Length);
         }
     }
 

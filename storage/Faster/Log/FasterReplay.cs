@@ -90,5 +90,5 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         _places.RemoveRange(kept, _places.Count - kept);
     }
 
-    private StorageDamagedException Damage(long address) => FasterLogDamage.Record(address, _extent.Last + 1, commit.Extent.Last);
+    private StorageDamagedException Damage(long address) => FasterLogErrors.Record(address, _extent.Last + 1, commit.Extent.Last);
 }

@@ -89,7 +89,7 @@ internal sealed partial class LogReplay
             _repairs.Add(new ByteRepair(sequence, at, block[at]));
         }
 
-        if (header.Sequence != sequence) throw LogDamage.Misplaced(name, header.Sequence);
+        if (header.Sequence != sequence) throw LogErrors.Misplaced(name, header.Sequence);
         return header;
     }
 
@@ -102,7 +102,7 @@ internal sealed partial class LogReplay
         if (header is not { } begins)
         {
             uint? chain = ChainOfFirst(name, sequence);
-            if (!isFirst && chain is not null && chain != Chain) throw LogDamage.Header(name, follows.NextIndex);
+            if (!isFirst && chain is not null && chain != Chain) throw LogErrors.Header(name, follows.NextIndex);
 
             // A rebuilt header is trusted once the earlier segments are gone, so its index, durability mode and recovery reason have to be certain too.
             bool isVoteCertain = !isFirst && chain is not null && IsHardStateCertain;
@@ -126,7 +126,7 @@ internal sealed partial class LogReplay
         // After a region with lost records, the header is the first source for the state of the log, so only its checksum is compared with the replay.
         bool isRight = begins.PreviousChecksum == Chain
             && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Life == Life));
-        if (!isRight) throw LogDamage.Chain(name, follows.NextIndex);
+        if (!isRight) throw LogErrors.Chain(name, follows.NextIndex);
         if (begins.IsGuess)
         {
             // Records that were written before the header was rebuilt do not account for this corruption.
@@ -181,12 +181,12 @@ internal sealed partial class LogReplay
         var place = new RecordPlace(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
         {
-            case RecordDamage.Bit:
+            case RecordCorruption.Bit:
                 _repairs.Add(repair);
                 RecordHeader.TryRead(_repaired, address.Sequence, out record);
                 payload = _repaired.AsSpan(RecordHeader.Bytes, record.PayloadLength);
                 return true;
-            case RecordDamage.BitOrTorn:
+            case RecordCorruption.BitOrTorn:
                 PassOverDoubtful(ref address);
                 return TryReadNext(reader, ref address, end, isRecycled, out record, out payload);
             default:
@@ -286,7 +286,7 @@ internal sealed partial class LogReplay
         Gaps.Open(sequence);
         IsHardStateCertain = false;
         long highest = Math.Max(_behind.HighestIndex, _extent.Last);
-        _damages.Add((sequence, LogDamage.Describe(SegmentName.Of(sequence), offset, _extent.Last + 1, highest, witness)));
+        _damages.Add((sequence, LogErrors.Describe(SegmentName.Of(sequence), offset, _extent.Last + 1, highest, witness)));
     }
 
     /// <summary>

@@ -116,7 +116,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         // The unreadable data may have been the record that the missing segments are not needed, either now or in an earlier opening that ended before it
         // rewrote that record. Corruption that the node has recovered from is no explanation, because the opening that found it wrote the record first.
         bool isNoteLost = IsDamaged || Life.Recovery == RecoveryReason.Damaged;
-        if (sequences[first] > FirstNeeded && !isNoteLost) throw LogDamage.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
+        if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsDamaged) return;
         Cover();
         TakeSound();
@@ -177,7 +177,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 if (!_isBehindDamage && _isStartKnown && (record.Index < 1 || record.Index > _extent.Last + 1))
                 {
                     // The record is valid but impossible here, so the records that should precede it are missing.
-                    throw LogDamage.Entry(name, address.Offset, _extent.Last + 1, record.Index);
+                    throw LogErrors.Entry(name, address.Offset, _extent.Last + 1, record.Index);
                 }
 
                 _extent.Truncate(record.Index);

@@ -56,15 +56,15 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
                 TailScan behind = TailScan.Run(reader, address, isRecycled);
                 bool wasDurable = !isLast || behind.IsDamage || address.Packed < reach.Packed;
                 var place = new RecordPlace(address, reader.Length, chain, !wasDurable, isRecycled, options.MendBytesMax);
-                RecordDamage damage = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
-                if (damage == RecordDamage.Unknown)
+                RecordCorruption damage = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
+                if (damage == RecordCorruption.Unknown)
                 {
                     offset = wasDurable && behind.HasRecords ? FindRecordBehind(reader, address) : reader.Length;
                     continue;
                 }
 
                 RecordHeader.TryRead(repaired, sequence, out record);
-                isBelieved = damage == RecordDamage.Bit;
+                isBelieved = damage == RecordCorruption.Bit;
             }
 
             if (isBelieved && record.Kind == RecordKind.Drop) firstNeeded = Math.Min(record.Term, sequence);

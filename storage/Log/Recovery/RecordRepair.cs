@@ -17,11 +17,11 @@ internal readonly record struct ByteRepair(long Sequence, long Offset, byte Valu
 /// <param name="Chain">Checksum of the record before.</param>
 /// <param name="MayBeTorn">Whether nothing shows yet that this location was ever synced.</param>
 /// <param name="IsRecycled">Whether the file is recycled, so that the parts that a torn write skips are not zeros.</param>
-/// <param name="MendBytesMax">The size of the longest record that may be repaired.</param>
-internal readonly record struct RecordPlace(LogAddress Address, long End, uint Chain, bool MayBeTorn, bool IsRecycled, int MendBytesMax);
+/// <param name="RepairBytesMax">The size of the longest record that may be repaired.</param>
+internal readonly record struct RecordPlace(LogAddress Address, long End, uint Chain, bool MayBeTorn, bool IsRecycled, int RepairBytesMax);
 
 /// <summary>What is known about a record that cannot be read as it is.</summary>
-internal enum RecordDamage : byte
+internal enum RecordCorruption : byte
 {
     /// <summary>More than one bit is wrong, or there is no record.</summary>
     Unknown,
@@ -49,14 +49,14 @@ internal static class RecordRepair
     /// The repaired bytes of the record, which the caller owns. If the record may be torn, they are what the bytes would be after a repair.
     /// </param>
     /// <param name="repair">The byte to be written.</param>
-    public static RecordDamage Examine(SegmentReader reader, in RecordPlace place, out byte[] record, out ByteRepair repair)
+    public static RecordCorruption Examine(SegmentReader reader, in RecordPlace place, out byte[] record, out ByteRepair repair)
     {
         LogAddress address = place.Address;
         record = [];
         repair = default;
         ReadOnlySpan<byte> header = reader.Read(address.Offset, RecordHeader.Bytes);
-        if (header.Length < RecordHeader.Bytes) return RecordDamage.Unknown;
-        if (!LooksLikeRecord(header, address.Sequence)) return RecordDamage.Unknown;
+        if (header.Length < RecordHeader.Bytes) return RecordCorruption.Unknown;
+        if (!LooksLikeRecord(header, address.Sequence)) return RecordCorruption.Unknown;
         int stated = BinaryPrimitives.ReadInt32LittleEndian(header[LengthOffset..]);
         if (TryLength(reader, place, stated, out record) && FindFlip(record, address) is { } at and >= 0) return Accept(record, place, at, out repair);
 
@@ -71,7 +71,7 @@ internal static class RecordRepair
             if (fits) return Accept(record, place, flip, out repair);
         }
 
-        return RecordDamage.Unknown;
+        return RecordCorruption.Unknown;
     }
 
     /// <summary>Checks the mark, which rules out most locations without a record before anything more is read.</summary>
@@ -85,7 +85,7 @@ internal static class RecordRepair
     private static bool TryLength(SegmentReader reader, in RecordPlace place, int payloadLength, out byte[] record)
     {
         record = [];
-        if (payloadLength < 0 || RecordHeader.TotalBytes(payloadLength) > place.MendBytesMax) return false;
+        if (payloadLength < 0 || RecordHeader.TotalBytes(payloadLength) > place.RepairBytesMax) return false;
         long total = RecordHeader.TotalBytes(payloadLength);
         if (total > place.End - place.Address.Offset) return false;
         record = reader.Read(place.Address.Offset, (int)total).ToArray();
@@ -102,18 +102,18 @@ internal static class RecordRepair
         return found < 0 ? -1 : found + (ChecksumBytes * 8);
     }
 
-    private static RecordDamage Accept(byte[] record, in RecordPlace place, long flip, out ByteRepair repair)
+    private static RecordCorruption Accept(byte[] record, in RecordPlace place, long flip, out ByteRepair repair)
     {
         LogAddress address = place.Address;
         int at = (int)(flip / 8);
         repair = default;
         bool crossesSectors = address.Offset / SectorBytes != (address.Offset + record.Length - 1) / SectorBytes;
-        if (place.MayBeTorn && crossesSectors && !place.IsRecycled && HasEmptySector(record, address)) return RecordDamage.Unknown;
+        if (place.MayBeTorn && crossesSectors && !place.IsRecycled && HasEmptySector(record, address)) return RecordCorruption.Unknown;
         record[at] ^= (byte)(1 << (int)(flip % 8));
-        if (!RecordHeader.TryRead(record, address.Sequence, out RecordHeader header) || header.PreviousChecksum != place.Chain) return RecordDamage.Unknown;
-        if (header.Total != record.Length) return RecordDamage.Unknown;
+        if (!RecordHeader.TryRead(record, address.Sequence, out RecordHeader header) || header.PreviousChecksum != place.Chain) return RecordCorruption.Unknown;
+        if (header.Total != record.Length) return RecordCorruption.Unknown;
         repair = new ByteRepair(address.Sequence, address.Offset + at, record[at]);
-        return place.MayBeTorn && crossesSectors && place.IsRecycled ? RecordDamage.BitOrTorn : RecordDamage.Bit;
+        return place.MayBeTorn && crossesSectors && place.IsRecycled ? RecordCorruption.BitOrTorn : RecordCorruption.Bit;
     }
 
     /// <summary>

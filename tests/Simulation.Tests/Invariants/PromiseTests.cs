@@ -101,13 +101,13 @@ public sealed class PromiseTests
     public void A_damaged_snapshot_is_not_sent_again_and_again_nor_taken_away()
     {
         const string File = "snapshot-0000000000000001-0000000000000001.snap";
-        var checker = new RottenSnapshots();
+        var checker = new CorruptedSnapshotChecker();
         var chunk = new SnapshotChunk(1, new SnapshotId(new LogPosition(1, 1), 2, 0), 0);
-        checker.OnRot(N1, File, [1, 2]);
+        checker.OnCorrupting(N1, File, [1, 2]);
         for (int i = 0; i < 9; i++) checker.JudgeChunk(N1, chunk, [1, 2]);
         Red("SCRUB", "not what was written", () => checker.JudgeChunk(N1, chunk, [1, 3]));
-        RottenSnapshots.JudgeFind(N1, [File], [File]);
-        Red("SCRUB", "has no other", () => RottenSnapshots.JudgeFind(N1, [File], []));
+        CorruptedSnapshotChecker.JudgeFind(N1, [File], [File]);
+        Red("SCRUB", "has no other", () => CorruptedSnapshotChecker.JudgeFind(N1, [File], []));
     }
 
     [Fact]

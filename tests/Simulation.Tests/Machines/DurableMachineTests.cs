@@ -126,7 +126,7 @@ public sealed class DurableMachineTests
         var stage = new Stage($"{Checkpointed}; crash n1", $"nodes 1; {Settings}");
         MachineDisk disk = stage[1].Durability!.Disk;
         DeterministicRandom random = default;
-        if (isLost) disk.Harm(FileFault.Lost, disk, ref random);
+        if (isLost) disk.InjectFault(FileFault.Lost, disk, ref random);
         stage.Then("restart n1; wait 2s");
         Assert.Equal(excuse, ExcuseFor(stage, failure));
     }

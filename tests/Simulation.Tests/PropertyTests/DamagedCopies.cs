@@ -35,14 +35,14 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         if (happened != EventKind.DiskDone || node.Node is null || Count == CopiesMax) return;
 
         // A directory that has been damaged before reaches rarer cases.
-        double chance = node.Durable.SaysRecovering ? 0.3 : node.IsRotten ? 0.1 : 0.03;
+        double chance = node.Durable.SaysRecovering ? 0.3 : node.IsCorrupted ? 0.1 : 0.03;
         if (!_random.Chance(chance) || !node.HasOwnDirectory || node.Faults.Misdirected is not null) return;
         Count++;
         using SimulatedDisk copy = node.Disk.Copy();
         copy.ProcessCrash();
         copy.CapacityBytes = long.MaxValue;
         using SimulatedDisk second = copy.Copy();
-        if (node.IsRotten || _random.Chance(0.8)) StartsOn(node, copy).Run(isThorough: !node.IsDropping && !node.Durable.IsWriting, ref _random);
+        if (node.IsCorrupted || _random.Chance(0.8)) StartsOn(node, copy).Run(isThorough: !node.IsDropping && !node.Durable.IsWriting, ref _random);
         else if (_random.Chance(0.7)) CheckOlderLog(node, copy);
         else CheckForeignLog(node, copy);
         StartsOn(node, second).RunWithLostPart(ref _random);
@@ -58,7 +58,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         BeginLife(node, copy);
         DirectoryIdentity.OnLogOpened(copy);
         if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesBehindEnd: 0, Copies: [_, _] places })
-            AimedDamage.Apply(copy, places[(int)_random.Next(2)], Harm.Zeros, ref _random);
+            AimedDamage.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
         if (_random.Chance(0.7)) DamagedStarts.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
         for (int starts = 0; starts < 2; starts++)
         {

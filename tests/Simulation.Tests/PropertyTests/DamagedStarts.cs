@@ -156,7 +156,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
             int[] ofRole = [.. Enumerable.Range(0, places.Length).Where(i => places[i].Role == role)];
             at = at >= 0 && random.Chance(0.4) ? Math.Clamp(at + (int)random.Between(-2, 2), 0, places.Length - 1)
                 : random.Chance(0.4) ? ofRole[^1] : ofRole[random.Next(ofRole.Length)];
-            Harm harm = random.Chance(0.2) ? Harm.Bit : (Harm)random.Next(4);
+            CorruptionKind harm = random.Chance(0.2) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
             _story.Add($"{harm} in {places[at].Role} at {places[at].Offset} of {places[at].File}");
             AimedDamage.Apply(disk, places[at], harm, ref random);
         }
@@ -239,7 +239,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     /// <summary>The log was only ever appended to, and of the entries behind the snapshot some cannot be read, but the first and the last can (Y5).</summary>
     private static bool HasPlainGap(DiskTruth truth)
     {
-        if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotHurt || truth.EndsInDoubt) return false;
+        if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
         if (truth.Log.Exists(place => place.Role is PlaceRole.Cut or PlaceRole.Restart or PlaceRole.Lost or PlaceRole.Fill)) return false;
         DiskPlace[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
         DiskPlace[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];

@@ -121,8 +121,8 @@ public sealed class JudgeTests
     {
         string lines = $"c0 works x60; until c0 done; {damage}";
         var scrubbing = new Stage(lines, "segment 4096, scrub yes");
-        Assert.Empty(ScrubChecker.FindRot(scrubbing.World, scrubbing.Plan));
-        Assert.Contains(reason, ScrubChecker.FindRot(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);
+        Assert.Empty(ScrubChecker.FindCorruption(scrubbing.World, scrubbing.Plan));
+        Assert.Contains(reason, ScrubChecker.FindCorruption(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);
     }
 
     [Fact]

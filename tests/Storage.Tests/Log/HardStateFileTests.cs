@@ -56,7 +56,7 @@ public class HardStateFileTests
         disk.Poke(HardStateFile.Name, (1 - from) * PlaceBytes, disk.Peek(HardStateFile.Name).AsSpan(from * PlaceBytes, PlaceBytes));
         using var again = new HardStateFile(disk);
         Assert.Null(again.Read());
-        Assert.True(copy.Mend());
+        Assert.True(copy.Repair());
         Assert.Equal(3, again.Read()?.Term);
     }
 

@@ -69,7 +69,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         while (offer.Step()) Assert.True(offer.Id.IsNone);
 
         Assert.True(offer.Id.IsNone);
-        Assert.NotNull(_paged.Damage);
+        Assert.NotNull(_paged.Corruption);
     }
 
     [Theory]
@@ -107,7 +107,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         CompactAndSave();
 
         Assert.InRange(_paged.Volume.DiskBytes, 1, before / 2);
-        Assert.Null(_paged.Damage);
+        Assert.Null(_paged.Corruption);
     }
 
     [Fact]
@@ -122,13 +122,13 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         Apply(new StoreCommand.Transact(Txn.Do(Txn.Put("last", ""))));
         CompactAndSave();
         while (_paged.WantsSave(snapshotBytes: 0)) Save();
-        Assert.Null(_paged.Damage);
+        Assert.Null(_paged.Corruption);
 
         // The backup still holds the older state.
         Assert.Throws<StorageDamagedException>(() => _paged.Volume.LoadOnce(damaged));
         if (_paged.WantsSave(snapshotBytes: 0)) Save();
 
-        Assert.Null(_paged.Damage);
+        Assert.Null(_paged.Corruption);
     }
 
     int IPageReads.Read(long page, long offset, Span<byte> bytes)
@@ -192,7 +192,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         }
 
         Save();
-        Assert.Null(_paged.Damage);
+        Assert.Null(_paged.Corruption);
     }
 
     private static string KeyOf(int written) => $"k{written * 1237 % Keys:0000}";

@@ -86,7 +86,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
         Page page = _paged.Volume.Pages[0];
         using (var file = _disk.Open(PageName.Of(page.Number))) file.Write(page.Head.SummaryOffset, new byte[100]);
 
-        for (var scrub = new PageScrub(_files, _paged); !scrub.Step(1000).EndsPass;) Assert.Null(_paged.Damage);
+        for (var scrub = new PageScrub(_files, _paged); !scrub.Step(1000).EndsPass;) Assert.Null(_paged.Corruption);
         Assert.True(_paged.WantsSave(0));
         Restart();
 

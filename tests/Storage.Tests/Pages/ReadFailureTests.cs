@@ -94,7 +94,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Assert.Contains(failing, step => step.ReadFailure?.Contains(suffix, StringComparison.Ordinal) == true);
         Assert.All(later, step => Assert.Null(step.ReadFailure));
         Assert.All(failing.Concat(later), step => Assert.Equal(("", "", 0), (step.Damage, step.Repaired, step.DropThrough)));
-        Assert.Equal((0, null, false), (_changes, node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        Assert.Equal((0, null, false), (_changes, node.Store.Corruption, node.Store.WantsSave(snapshotBytes: 0)));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         _fails = static _ => false;
 
         Assert.Contains(".page could not be read", failure.Message, StringComparison.Ordinal);
-        Assert.Equal((null, false), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        Assert.Equal((null, false), (node.Store.Corruption, node.Store.WantsSave(snapshotBytes: 0)));
         Assert.True(node.Store.TryGet([1], out _));
     }
 
@@ -149,7 +149,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         _fails = static _ => false;
         node.Recheck(times: 1);
 
-        Assert.Equal((null, false, false), (node.Store.Damage, node.Store.HasFailedReads, node.Store.WantsSave(snapshotBytes: 0)));
+        Assert.Equal((null, false, false), (node.Store.Corruption, node.Store.HasFailedReads, node.Store.WantsSave(snapshotBytes: 0)));
     }
 
     [Theory]
@@ -166,7 +166,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         node.Recheck();
 
         Assert.Equal([2, 3, 4], node.Store.Lost.Select(static lost => (int)lost.KeyBytes[0]).Order());
-        Assert.Contains(FirstPage, node.Store.Damage, StringComparison.Ordinal);
+        Assert.Contains(FirstPage, node.Store.Corruption, StringComparison.Ordinal);
         Assert.True(node.Store.TryGet([1], out _) && node.Store.TryGet([5], out _));
     }
 
@@ -178,7 +178,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Read(node, "get");
         node.Recheck();
 
-        Assert.True(node.Store.TryMend(node.Store.Lost.Single(), new byte[ValueBytes]) && node.Store.WantsSave(snapshotBytes: 0));
+        Assert.True(node.Store.TryRepair(node.Store.Lost.Single(), new byte[ValueBytes]) && node.Store.WantsSave(snapshotBytes: 0));
         node.Save();
 
         using var next = new Storages(_disk);
@@ -199,11 +199,11 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         using var next = new Storages(_disk);
         Assert.Equal(2, next.Store.Volume.Failed.All.Single().Record?.KeyBytes[0] ?? 0);
         next.Recheck();
-        Assert.NotNull(next.Store.Damage);
+        Assert.NotNull(next.Store.Corruption);
         _fails = static _ => false;
         next.Recheck(times: 1);
 
-        Assert.Null(next.Store.Damage);
+        Assert.Null(next.Store.Corruption);
         Assert.Equal(Entries, next.ReadAll());
     }
 
@@ -290,7 +290,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Read(node, "scrub");
 
         Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
-        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        Assert.Equal((null, true), (node.Store.Corruption, node.Store.WantsSave(snapshotBytes: 0)));
         node.Save();
         using var next = new Storages(_disk);
         Assert.Equal(Entries, next.ReadAll());

@@ -32,7 +32,7 @@ public sealed class OpenViewTests
 
         pages.Save();
         Assert.NotEqual(0, pages.Reads);
-        Assert.Null(pages.Store.Damage);
+        Assert.Null(pages.Store.Corruption);
         Assert.Equal(pages.Store.Volume.Pages.Count, pages.PageFileCount);
 
         void Work()

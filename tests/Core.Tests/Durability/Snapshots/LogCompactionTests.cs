@@ -39,7 +39,7 @@ public sealed class LogCompactionTests
     public void Damage_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long damaged, long dropped, long firstIndex)
     {
         if (dropped > 0) _log.DropThrough(dropped);
-        _compaction.DamagedThrough = damaged;
+        _compaction.CorruptedThrough = damaged;
         Compact(snapshotIndex: 50);
         Assert.Equal(firstIndex, _log.FirstIndex);
     }
@@ -68,7 +68,7 @@ public sealed class LogCompactionTests
     [Fact]
     public void A_damaged_part_is_dropped_as_soon_as_a_snapshot_covers_it()
     {
-        _compaction.DamagedThrough = 45;
+        _compaction.CorruptedThrough = 45;
         Compact(snapshotIndex: 44);
         Assert.Equal(35, _log.FirstIndex);
         Compact(snapshotIndex: 46);

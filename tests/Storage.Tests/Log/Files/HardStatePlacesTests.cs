@@ -67,7 +67,7 @@ public sealed class HardStatePlacesTests : IDisposable
         _copy.Write(Vote, Reach, committed: 9);
         _copy.Write(LogStanding.Whole);
         _copy.Sync();
-        Assert.False(_copy.Mend());
+        Assert.False(_copy.Repair());
         Assert.Empty(journal.Changes);
     }
 
@@ -114,7 +114,7 @@ public sealed class HardStatePlacesTests : IDisposable
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: 20);
         Assert.Throws<DiskFullException>(() => _copy.Write(Later, Reach));
         var journal = new DiskJournal(_disk);
-        Assert.False(_copy.Mend());
+        Assert.False(_copy.Repair());
         Assert.Empty(journal.Changes);
     }
 
@@ -122,7 +122,7 @@ public sealed class HardStatePlacesTests : IDisposable
     public void The_copy_is_synced_before_it_is_read_again()
     {
         _copy.Write(Later, Reach);
-        Assert.False(_copy.Mend());
+        Assert.False(_copy.Repair());
         Assert.False(_disk.HasUnsynced);
     }
 
@@ -133,7 +133,7 @@ public sealed class HardStatePlacesTests : IDisposable
         _copy.Write(Later, Reach);
         _copy.Sync();
         _disk.Poke(Name, 0, before);
-        Assert.True(_copy.Mend());
+        Assert.True(_copy.Repair());
         Assert.Equal(Later, Read().Vote);
     }
 
@@ -151,8 +151,8 @@ public sealed class HardStatePlacesTests : IDisposable
     {
         _disk.FlipBit(Name, offset, 2);
         Assert.Equal((Vote, offset / 256 == 1 ? 0 : 9), (Read().Vote, Read().Committed));
-        Assert.True(_copy.Mend());
-        Assert.False(_copy.Mend());
+        Assert.True(_copy.Repair());
+        Assert.False(_copy.Repair());
     }
 
     [Theory]
@@ -171,7 +171,7 @@ public sealed class HardStatePlacesTests : IDisposable
     public void A_second_half_in_the_place_of_the_first_is_damage()
     {
         _disk.Poke(Name, 0, _disk.Peek(Name).AsSpan(256, 256));
-        Assert.True(_copy.Mend());
+        Assert.True(_copy.Repair());
     }
 
     [Fact]

@@ -152,7 +152,7 @@ public sealed class BehindDamageTests
     [InlineData(5, "the data after index 4")]
     [InlineData(6, "entries 5 to 6")]
     public void Damage_is_told_as_a_range_only_where_several_entries_are_known_to_be_in_it(long last, string words) =>
-        Assert.Equal($"file is corrupted at offset 9: {words} cannot be read (it was)", LogDamage.Describe("file", 9, 5, last, "it was"));
+        Assert.Equal($"file is corrupted at offset 9: {words} cannot be read (it was)", LogErrors.Describe("file", 9, 5, last, "it was"));
 
     [Fact]
     public void A_damaged_log_is_read_as_often_as_a_whole_one()

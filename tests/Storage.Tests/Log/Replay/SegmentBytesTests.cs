@@ -32,7 +32,7 @@ public sealed class SegmentBytesTests
         using var file = new Bytes(2048);
         file.Put(512, [.. Enumerable.Repeat((byte)9, 1024 - RecordHeader.Bytes)]);
         file.Content[600] ^= 4;
-        Assert.Equal(RecordDamage.Bit, Examine(file, Place(512) with { MayBeTorn = true }));
+        Assert.Equal(RecordCorruption.Bit, Examine(file, Place(512) with { MayBeTorn = true }));
     }
 
     [Fact]
@@ -45,9 +45,9 @@ public sealed class SegmentBytesTests
         {
             int at = 512 + (bit / 8);
             file.Content[at] ^= (byte)(1 << (bit % 8));
-            RecordDamage found = RecordRepair.Examine(new SegmentReader(file, 1024), Place(512), out byte[] record, out ByteRepair repair);
+            RecordCorruption found = RecordRepair.Examine(new SegmentReader(file, 1024), Place(512), out byte[] record, out ByteRepair repair);
             file.Content[at] = written[bit / 8];
-            Assert.Equal((RecordDamage.Bit, new ByteRepair(1, at, written[bit / 8])), (found, repair));
+            Assert.Equal((RecordCorruption.Bit, new ByteRepair(1, at, written[bit / 8])), (found, repair));
             Assert.Equal(written, record);
         }
     }
@@ -57,14 +57,14 @@ public sealed class SegmentBytesTests
     {
         using var file = new Bytes(1024);
         int total = file.Put(512, [1, 2, 3]);
-        RecordPlace place = Place(512) with { End = 512 + total, MendBytesMax = total };
-        Assert.Equal(RecordDamage.Unknown, Examine(file, place));
+        RecordPlace place = Place(512) with { End = 512 + total, RepairBytesMax = total };
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, place));
         file.Content[530] ^= 1;
-        Assert.Equal(RecordDamage.Bit, Examine(file, place));
-        Assert.Equal(RecordDamage.Unknown, Examine(file, place with { End = place.End - 1 }));
-        Assert.Equal(RecordDamage.Unknown, Examine(file, place with { MendBytesMax = total - 1 }));
-        Assert.Equal(RecordDamage.Unknown, Examine(file, place with { Chain = Chain + 1 }));
-        Assert.Equal(RecordDamage.Unknown, Examine(file, Place(1016)));
+        Assert.Equal(RecordCorruption.Bit, Examine(file, place));
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, place with { End = place.End - 1 }));
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, place with { RepairBytesMax = total - 1 }));
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, place with { Chain = Chain + 1 }));
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, Place(1016)));
     }
 
     [Fact]
@@ -75,14 +75,14 @@ public sealed class SegmentBytesTests
         record[8] ^= 16;
         BinaryPrimitives.WriteUInt32LittleEndian(record, RecordHeader.ChecksumOf(record, LogAddress.At(1, 512)));
         record[8] ^= 16;
-        Assert.Equal(RecordDamage.Unknown, Examine(file, Place(512)));
+        Assert.Equal(RecordCorruption.Unknown, Examine(file, Place(512)));
     }
 
     [Fact]
     public void A_place_without_the_mark_of_a_record_costs_one_read()
     {
         using var file = new Bytes(2048);
-        Assert.Equal(RecordDamage.Unknown, RecordRepair.Examine(new SegmentReader(file, 32), Place(512), out _, out _));
+        Assert.Equal(RecordCorruption.Unknown, RecordRepair.Examine(new SegmentReader(file, 32), Place(512), out _, out _));
         Assert.Equal([RecordHeader.Bytes], file.Reads);
     }
 
@@ -147,7 +147,7 @@ public sealed class SegmentBytesTests
 
     private static RecordPlace Place(long offset) => new(LogAddress.At(1, offset), 2048, Chain, MayBeTorn: false, IsRecycled: false, 4096);
 
-    private static RecordDamage Examine(Bytes file, RecordPlace place) => RecordRepair.Examine(new SegmentReader(file, 1024), place, out _, out _);
+    private static RecordCorruption Examine(Bytes file, RecordPlace place) => RecordRepair.Examine(new SegmentReader(file, 1024), place, out _, out _);
 
     /// <summary>A file that is only read, and notes how much each read asks for.</summary>
     private sealed class Bytes(int length) : IDiskFile

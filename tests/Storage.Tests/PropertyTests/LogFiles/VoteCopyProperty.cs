@@ -188,7 +188,7 @@ internal sealed class VoteCopyProperty : IDisposable
             }
             else
             {
-                if (_file.Mend() != isHarmed) throw Broken(isHarmed ? "is damaged, and is not mended" : "is mended, and was not damaged");
+                if (_file.Repair() != isHarmed) throw Broken(isHarmed ? "is damaged, and is not mended" : "is mended, and was not damaged");
                 price = isRefused ? default : isHarmed ? (2, 2) : price;
                 isUnsynced &= isRefused;
             }

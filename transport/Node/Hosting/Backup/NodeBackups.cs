@@ -18,7 +18,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     /// <summary>The maximum number of concurrent backups. Each one retains every value that is overwritten while it runs (S3).</summary>
     private const int BackupsMax = 2;
 
-    private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToMendOrRestore}";
+    private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToRepairOrRestore}";
 
     private int _backups;
 

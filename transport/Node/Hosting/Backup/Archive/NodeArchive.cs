@@ -174,7 +174,7 @@ internal sealed partial class NodeArchive : IDisposable
     {
         // Either two leaders tried to merge the same runs, or files are lost, which the next listing reports.
         if (job is ArchiveJob.Merge { IsFileMissing: true }) return;
-        if (job is ArchiveJob.Merge { IsFileDamaged: true })
+        if (job is ArchiveJob.Merge { IsFileCorrupted: true })
         {
             Damaged(_log, _node, text.TrimEnd('.'));
             return;

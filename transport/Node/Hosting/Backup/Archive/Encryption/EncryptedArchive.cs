@@ -35,7 +35,7 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
             {
                 var cipher = new FileCipher(KeyOf(name, start.Span), start.Span, name);
                 return new DecryptedDownload(
-                    source, cipher, () => ArchiveDamage.Of(this, name, "its authentication tag does not match, so it was truncated, modified or renamed"));
+                    source, cipher, () => ArchiveErrors.Of(this, name, "its authentication tag does not match, so it was truncated, modified or renamed"));
             }
 
             if (keys is not null) OnClearFile?.Invoke(name);
@@ -87,7 +87,7 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
 
     private ArchiveKey KeyOf(string name, ReadOnlySpan<byte> header)
     {
-        string id = FileCipher.KeyIdIn(header) ?? throw ArchiveDamage.Of(this, name, "its encryption header is truncated or modified");
+        string id = FileCipher.KeyIdIn(header) ?? throw ArchiveErrors.Of(this, name, "its encryption header is truncated or modified");
         string lack = keys is null ? "but no key file was specified" : $"which {keys.Location} does not contain";
         return keys?.Keys.FirstOrDefault(key => key.Id == id)
             ?? throw new MissingKeyException(

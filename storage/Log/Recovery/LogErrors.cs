@@ -8,7 +8,7 @@ namespace DEngine.Storage.Wal.Recovery;
 /// <summary>
 /// Creates the messages and exceptions for data that recovery rejects. They say where the problem is, which entries are affected, and what to do (D5).
 /// </summary>
-internal static class LogDamage
+internal static class LogErrors
 {
     private const string Advice =
         $"Durable data may be lost, so this node must not vote or acknowledge writes with what remains. Its log has not been changed. {ResetAdvice.Text}";

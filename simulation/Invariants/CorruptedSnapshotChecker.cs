@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants;
 /// bytes under that name is sending corrupted data (Y4). Data that was verified before the corruption may still be sent, but a node that restarts from the
 /// beginning verifies it again.
 /// </summary>
-internal sealed class RottenSnapshots
+internal sealed class CorruptedSnapshotChecker
 {
     /// <summary>
     /// The number of times that the first chunk may be sent before the sender must have verified the file again. What it read of the beginning for other peers
@@ -25,7 +25,7 @@ internal sealed class RottenSnapshots
     public bool WasHit(LogPosition last) => _sound.Keys.Any(hit => hit.File == FileOf(last));
 
     /// <summary>Records the contents of a snapshot file that is about to be corrupted.</summary>
-    public void OnRot(NodeId node, string file, byte[] content)
+    public void OnCorrupting(NodeId node, string file, byte[] content)
     {
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
         _sound.TryAdd((node, file), content);

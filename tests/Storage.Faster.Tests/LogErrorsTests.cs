@@ -12,7 +12,7 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>What was durable is found as it was, or the log says that it is damaged; never anything in between (D5).</summary>
-public sealed class LogDamageTests(ITestOutputHelper output)
+public sealed class LogErrorsTests(ITestOutputHelper output)
 {
     private const string CommitFileName = "faster-log.commit";
 

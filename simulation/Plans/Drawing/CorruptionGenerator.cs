@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>
 /// Selects, among the runs with disk corruption, those in which it hits data just when other nodes need it, or hits a node that is recovering lost data.
 /// </summary>
-internal static class RotDraw
+internal static class CorruptionGenerator
 {
     private const double Share = 0.6;
 

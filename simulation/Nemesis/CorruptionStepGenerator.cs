@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>Generates corruption that targets a place by its role in the files, on a node that the others can do without.</summary>
-internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
+internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world)
 {
     private static readonly DiskOperationKind[] OfNames =
         [DiskOperationKind.Create, DiskOperationKind.Rename, DiskOperationKind.Delete, DiskOperationKind.SyncDirectory];
@@ -38,7 +38,7 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
         if (plan.Disk.Flush is null && random.Chance(0.1))
         {
             // The power loss also destroys the vote copy's record that the last entry was durable.
-            world.Perform(new DamageStep(node, PlaceRole.Entry, 0, Harm.Bit));
+            world.Perform(new DamageStep(node, PlaceRole.Entry, 0, CorruptionKind.Bit));
             world.Perform(new CrashStep(node, Unsynced.Lost, down));
             return;
         }
@@ -56,7 +56,7 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
         PlaceRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
         do
         {
-            Harm harm = random.Chance(0.3) ? Harm.Bit : (Harm)random.Next(4);
+            CorruptionKind harm = random.Chance(0.3) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
             world.Perform(new DamageStep(node, roles[random.Next(roles.Length)], random.Chance(0.5) ? 0 : (int)random.Next(50), harm));
         }
         while (random.Chance(0.3));

@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Plans.Regimes;
 
 /// <summary>Fault profiles that focus on the corruption of durable data.</summary>
-internal static class DamageRegimes
+internal static class CorruptionFaultProfiles
 {
     /// <summary>
     /// Sets up long logs, mostly without snapshots, and leaders that are isolated with entries that no other node has. Those entries are corrupted on several

@@ -1,7 +1,7 @@
 namespace DEngine.Storage.Archive;
 
 /// <summary>Creates the exceptions for archive files that cannot be used.</summary>
-internal static class ArchiveDamage
+internal static class ArchiveErrors
 {
     public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => Of(archive, file.Name, cause);
 

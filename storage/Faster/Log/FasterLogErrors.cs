@@ -5,7 +5,7 @@ namespace DEngine.Storage.Faster.Log;
 /// <summary>
 /// Creates the exceptions for a log that <see cref="FasterLogStorage"/> cannot open. Each says where the problem is, what it is, and what to do (D5).
 /// </summary>
-internal static class FasterLogDamage
+internal static class FasterLogErrors
 {
     private const string Advice =
         $"Durable data may be lost, so this node must not vote or acknowledge writes with what remains. Its log has not been changed. {ResetAdvice.Text}";
