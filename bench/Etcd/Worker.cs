@@ -11,7 +11,7 @@ namespace DEngine.Bench.Etcd;
 /// <param name="Load">A turn to run.</param>
 /// <param name="TransferTo">The node to transfer leadership to.</param>
 /// <param name="IdleWatches">Where to open the idle watches. If they are already open, they are checked.</param>
-internal sealed record Order(LoadOrder? Load = null, uint? TransferTo = null, LoadOrder? IdleWatches = null);
+internal sealed record WorkerRequest(LoadRequest? Load = null, uint? TransferTo = null, LoadRequest? IdleWatches = null);
 
 internal sealed record Reply(bool Leads, LoadOutcome? Outcome, TimeSpan? PauseTime = null);
 
@@ -48,7 +48,7 @@ internal static class Worker
         return new ServerProcess(start, endpoint, answers: true);
     }
 
-    public static async Task<Reply> AskAsync(this ServerProcess worker, Order order, CancellationToken cancellationToken)
+    public static async Task<Reply> AskAsync(this ServerProcess worker, WorkerRequest order, CancellationToken cancellationToken)
     {
         try
         {
@@ -80,9 +80,9 @@ internal static class Worker
     }
 
     /// <summary>Serves requests on the main thread. Waiting for input on the thread pool would take a thread away from the load.</summary>
-    public static int Serve(Func<Order, Reply> answer)
+    public static int Serve(Func<WorkerRequest, Reply> answer)
     {
-        while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<Order>(line)!)));
+        while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<WorkerRequest>(line)!)));
         return 0;
     }
 

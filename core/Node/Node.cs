@@ -96,9 +96,9 @@ public sealed partial class Node
 
     // Membership.
     private readonly AddressBook _addresses;
-    private readonly OrderServer _orderServer;
-    private readonly OrderRights _orderRights;
-    private readonly OrderClient _orderClient;
+    private readonly AdminRequestServer _orderServer;
+    private readonly AdminRequestAuthorizer _orderRights;
+    private readonly AdminRequestClient _orderClient;
     private readonly LearnerPromotion _promotion;
     private readonly EmptyMemberReplacer _emptyMembers;
 
@@ -175,9 +175,9 @@ public sealed partial class Node
         _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
 
         Preference = new LeaderPreference(_raft, LeaderServices, _options) { Digests = _digests };
-        _orderServer = new OrderServer(_raft, _addresses, LeaderServices, _sender, firstOrderId) { OnDone = Preference.OnOrderDone };
-        _orderRights = new OrderRights(_raft, _applier, _orderServer);
-        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };
+        _orderServer = new AdminRequestServer(_raft, _addresses, LeaderServices, _sender, firstOrderId) { OnDone = Preference.OnAdminRequestDone };
+        _orderRights = new AdminRequestAuthorizer(_raft, _applier, _orderServer);
+        _orderClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };
 
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreMaintenance(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);

@@ -64,19 +64,19 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
     /// Generates an admin request. It is usually a sensible one, and otherwise an arbitrary request about any node, which the leader must reject or find
     /// already done.
     /// </summary>
-    private OrderStep DrawOrder(int asked, ref DeterministicRandom random)
+    private AdminRequestStep DrawOrder(int asked, ref DeterministicRandom random)
     {
         TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
         if (random.Chance(0.7) && Draw(world.LeaderOr(asked), ref random) is { Changes: var changes })
         {
-            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new OrderStep(asked, OrderVerb.Join, [new(changes[0].Node, default)], patience);
+            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], patience);
             MemberChange[] ordered = [.. changes.Select(c => c.Target == MembershipTarget.Voter ? c : c with { Target = MembershipTarget.Removed })];
-            return new OrderStep(asked, OrderVerb.Change, ordered, patience);
+            return new AdminRequestStep(asked, AdminRequestVerb.Change, ordered, patience);
         }
 
-        var verb = (OrderVerb)random.Next(4);
-        var about = new MemberChange((int)random.Next(world.Nodes.Length), verb == OrderVerb.Change ? MembershipTarget.Voter : default);
-        return new OrderStep(asked, verb, verb == OrderVerb.Transfer && random.Chance(0.3) ? [] : [about], patience);
+        var verb = (AdminRequestVerb)random.Next(4);
+        var about = new MemberChange((int)random.Next(world.Nodes.Length), verb == AdminRequestVerb.Change ? MembershipTarget.Voter : default);
+        return new AdminRequestStep(asked, verb, verb == AdminRequestVerb.Transfer && random.Chance(0.3) ? [] : [about], patience);
     }
 
     /// <summary>

@@ -88,7 +88,7 @@ internal static class Phases
         if (world.Machine is { } books)
             quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (books.MayHalt ? 150 : 0));
         if (EmptyMemberOutcomeChecker.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
-        if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
+        if (plan.HasAddresses && AdminRequestOutcomeChecker.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (ServiceLivenessChecker.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
         if (StoreMaintenanceChecker.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
@@ -143,7 +143,7 @@ internal static class Phases
         if (refused.Length > 0) return refused;
         string unreplaced = ReplacementOutcomeChecker.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
-        if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
+        if (plan.HasAddresses && AdminRequestOutcomeChecker.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         world.States.JudgeEncoding();
         if (MembershipChangeChecker.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
         if (DiskSpaceChecker.FindWasteAfterDeletions(world, plan, quiet) is { Length: > 0 } waste) return waste;

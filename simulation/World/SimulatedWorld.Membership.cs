@@ -138,15 +138,15 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Converts a step to an admin request, with node ids and addresses instead of positions.</summary>
-    private MemberOrder OrderOf(OrderStep step)
+    private MemberOrder OrderOf(AdminRequestStep step)
     {
         IEnumerable<NodeId> Becoming(MembershipTarget target) => step.Changes.Where(change => change.Target == target).Select(change => IdOf(change.Node));
         return step.Verb switch
         {
-            OrderVerb.Join => MemberOrder.Join(IdOf(step.Changes[0].Node), Addresses.Of(step.Changes[0].Node)),
-            OrderVerb.Misjoin => MemberOrder.Join(IdOf(step.Changes[0].Node), SimulatedAddresses.Nowhere),
-            OrderVerb.Transfer => step.Changes.Count == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(IdOf(step.Changes[0].Node)),
-            OrderVerb.Change => MemberOrder.Change(Becoming(MembershipTarget.Voter), Becoming(MembershipTarget.Removed)),
+            AdminRequestVerb.Join => MemberOrder.Join(IdOf(step.Changes[0].Node), Addresses.Of(step.Changes[0].Node)),
+            AdminRequestVerb.Misjoin => MemberOrder.Join(IdOf(step.Changes[0].Node), SimulatedAddresses.Nowhere),
+            AdminRequestVerb.Transfer => step.Changes.Count == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(IdOf(step.Changes[0].Node)),
+            AdminRequestVerb.Change => MemberOrder.Change(Becoming(MembershipTarget.Voter), Becoming(MembershipTarget.Removed)),
             _ => throw new InvalidOperationException($"unknown verb {step.Verb}"),
         };
     }

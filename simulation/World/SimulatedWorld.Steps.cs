@@ -243,7 +243,7 @@ internal sealed partial class SimulatedWorld
             case MembershipStep members:
                 ChangeMembership(node, members);
                 return true;
-            case OrderStep order:
+            case AdminRequestStep order:
                 if (node.PausedUntil <= Queue.Now) node.SubmitOrder(OrderOf(order), order.Patience);
                 return true;
             case SlowStep slow:
@@ -408,7 +408,7 @@ internal sealed partial class SimulatedWorld
     private void OnStopped(SimulatedNode node)
     {
         Contents.Add(Quantity.CleanStops);
-        TimeSpan down = node.EndInOrder();
+        TimeSpan down = node.FinishGracefulStop();
         if (node.Aftermath != Aftermath.Down) Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }
 

@@ -65,7 +65,7 @@ public sealed class RawNode : IDisposable
     private readonly SnapshotWork _snapshotWork;
     private readonly RawPorts _ports;
     private readonly Node _node;
-    private readonly RawOrders _orders;
+    private readonly RawAdminRequests _orders;
     private bool _hasInput = true;
     private bool _hasFailed;
     private bool _isDisposed;
@@ -116,7 +116,7 @@ public sealed class RawNode : IDisposable
             Warnings = [.. ContradictionsOf(options, found.Members), .. UnsupportedFeaturesOf(stateMachine)];
             var ports = new NodePorts(_ports, _ports, _ports, _ports, _ports) { DateMsAt = options.DateMsAt };
             _node = new Node(found.Begin(id, ListedIn(options), settings, stateMachine, life.Stamp), ports, random, now);
-            _orders = new RawOrders(_node, options.RequestTimeout);
+            _orders = new RawAdminRequests(_node, options.RequestTimeout);
             foreach (string warning in Warnings) options.OnEvent?.Invoke(warning);
         }
         catch

@@ -6,7 +6,7 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <summary>Executes load requests inside a <see cref="Worker"/>. Whatever it opens stays open until the process exits.</summary>
 /// <param name="connect">Creates the callers of a case.</param>
 /// <param name="embedded">The worker's own engine, if it has one.</param>
-internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClient? embedded)
+internal sealed class LoadServer(Func<LoadRequest, Callers> connect, IKeyValueClient? embedded)
 {
     private const int IdleWatches = 10_000;
 
@@ -14,7 +14,7 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
     private Watches? _idle;
 
     /// <summary>Executes a request. It blocks the calling thread, which itself sends the paced puts and performs the local reads.</summary>
-    public LoadOutcome? Serve(Order order)
+    public LoadOutcome? Serve(WorkerRequest order)
     {
         if (order.IdleWatches is { } watches) HoldWatchesAsync(watches).GetAwaiter().GetResult();
         if (order.Load is not { } load) return null;
@@ -38,7 +38,7 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
         return number % 2 == 0 ? KeyRange.Key(name) : KeyRange.Prefix(name);
     }
 
-    private async Task HoldWatchesAsync(LoadOrder order)
+    private async Task HoldWatchesAsync(LoadRequest order)
     {
         _idle ??= await Watches.OpenAsync(order.Case.Api, order.Endpoint, Enumerable.Range(0, IdleWatches).Select(IdleRange));
         await _idle.CheckIdleAsync();

@@ -8,7 +8,7 @@ internal interface ILoadSession : IAsyncDisposable
 {
     LoadCase Case { get; }
 
-    Task<LoadOutcome> RunAsync(LoadOrder order);
+    Task<LoadOutcome> RunAsync(LoadRequest order);
 }
 
 /// <summary>A session of small puts, reads and transactions, which every API supports.</summary>
@@ -19,7 +19,7 @@ internal sealed class LoadSession : ILoadSession
     private readonly Watches? _watch;
     private readonly OpenPage? _page;
 
-    private LoadSession(LoadOrder order, Callers callers, Watches? watch)
+    private LoadSession(LoadRequest order, Callers callers, Watches? watch)
     {
         (Case, _callers, _watch) = (order.Case, callers, watch);
         _page = Case.Operation == Operation.Page ? new OpenPage(order.Endpoint) : null;
@@ -30,10 +30,10 @@ internal sealed class LoadSession : ILoadSession
     public LoadCase Case { get; }
 
     /// <summary>Opens a session, which takes ownership of the callers.</summary>
-    public static async Task<LoadSession> OpenAsync(LoadOrder order, Callers callers) => new(
+    public static async Task<LoadSession> OpenAsync(LoadRequest order, Callers callers) => new(
         order, callers, order.Case.Operation == Operation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(Callers.Keys.Bytes[0])]) : null);
 
-    public async Task<LoadOutcome> RunAsync(LoadOrder order)
+    public async Task<LoadOutcome> RunAsync(LoadRequest order)
     {
         Task<LoadOutcome> turn = Case.Operation == Operation.Paced ? _load.RunPacedAsync(order.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(order.Requests, order.FirstKey);
         if (_page is not null) await _page.PollDuringAsync(turn);

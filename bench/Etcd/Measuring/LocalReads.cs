@@ -12,7 +12,7 @@ internal static class LocalReads
     private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(Callers.Keys));
 
     /// <summary>Performs the reads. A failed read aborts the run.</summary>
-    public static LoadOutcome Run(LoadOrder order, IKeyValueClient client)
+    public static LoadOutcome Run(LoadRequest order, IKeyValueClient client)
     {
         Func<byte[], int?> read = order.Case.Operation switch
         {

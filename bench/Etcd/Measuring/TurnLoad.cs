@@ -19,7 +19,7 @@ internal sealed class TurnLoad(Scenario scenario)
 
     /// <summary>Runs a closed loop, in which each caller sends its next request when the previous one has completed.</summary>
     /// <param name="requests">The total number of requests of all callers.</param>
-    /// <param name="firstKey">See <see cref="LoadOrder.FirstKey"/>.</param>
+    /// <param name="firstKey">See <see cref="LoadRequest.FirstKey"/>.</param>
     public Task<LoadOutcome> RunAsync(int requests, int? firstKey = null)
     {
         int taken = 0;

@@ -23,11 +23,11 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
             hasShop: api == Api.Service);
 
     public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) =>
-        (await node.AskAsync(new Order(), cancellationToken)).PauseTime;
+        (await node.AskAsync(new WorkerRequest(), cancellationToken)).PauseTime;
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
-        (await node.AskAsync(new Order(), cancellationToken)).Leads;
+        (await node.AskAsync(new WorkerRequest(), cancellationToken)).Leads;
 
     public override Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken) =>
-        leader.AskAsync(new Order(TransferTo: 1), cancellationToken);
+        leader.AskAsync(new WorkerRequest(TransferTo: 1), cancellationToken);
 }

@@ -19,7 +19,7 @@ internal abstract class EtcdWorkload : ILoadSession
     private readonly KV.KVClient[] _stores;
     private TurnLoad? _load;
 
-    protected EtcdWorkload(LoadOrder order)
+    protected EtcdWorkload(LoadRequest order)
     {
         Case = order.Case;
         _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => Callers.OpenChannel(order.Endpoint, order.Tls))];
@@ -42,7 +42,7 @@ internal abstract class EtcdWorkload : ILoadSession
     /// <summary>The exclusive upper bound of the random number that each request picks.</summary>
     protected virtual int Choices => Case.Keys;
 
-    public static async Task<ILoadSession> OpenAsync(LoadOrder order)
+    public static async Task<ILoadSession> OpenAsync(LoadRequest order)
     {
         EtcdWorkload workload = order.Case.Operation switch
         {
@@ -60,7 +60,7 @@ internal abstract class EtcdWorkload : ILoadSession
         return workload;
     }
 
-    public virtual Task<LoadOutcome> RunAsync(LoadOrder order) =>
+    public virtual Task<LoadOutcome> RunAsync(LoadRequest order) =>
         (_load ??= new TurnLoad(new Scenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
 
     /// <summary>Closes the connections, which also ends their streams.</summary>

@@ -10,7 +10,7 @@ using Grpc.Core;
 namespace DEngine.Bench.Etcd.Workloads;
 
 /// <summary>Writes that every watch gets. A request is one write, and a turn ends when the last event has arrived.</summary>
-internal abstract class WatchedWrites(LoadOrder order, int streams, int watchesEach, bool withPrevious) : EtcdWorkload(order)
+internal abstract class WatchedWrites(LoadRequest order, int streams, int watchesEach, bool withPrevious) : EtcdWorkload(order)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -18,7 +18,7 @@ internal abstract class WatchedWrites(LoadOrder order, int streams, int watchesE
     private TaskCompletionSource _arrived = new();
     private long _awaited;
 
-    public override async Task<LoadOutcome> RunAsync(LoadOrder order)
+    public override async Task<LoadOutcome> RunAsync(LoadRequest order)
     {
         long begun = Stopwatch.GetTimestamp();
         Expect((long)order.Requests * streams * watchesEach);
@@ -68,11 +68,11 @@ internal abstract class WatchedWrites(LoadOrder order, int streams, int watchesE
 /// Simulates service discovery with 1,000 watches of one prefix on ten streams. Each value begins with the time of its put, so the measured latencies are those
 /// of the events.
 /// </summary>
-internal sealed class FanOut(LoadOrder order) : WatchedWrites(order, streams: 10, watchesEach: 100, withPrevious: false)
+internal sealed class FanOut(LoadRequest order) : WatchedWrites(order, streams: 10, watchesEach: 100, withPrevious: false)
 {
     private readonly LatencyCounts _delays = new();
 
-    public override async Task<LoadOutcome> RunAsync(LoadOrder order) => await base.RunAsync(order) with { Latencies = _delays.Take() };
+    public override async Task<LoadOutcome> RunAsync(LoadRequest order) => await base.RunAsync(order) with { Latencies = _delays.Take() };
 
     protected override Request RequestOf(int caller) => key =>
     {
@@ -88,7 +88,7 @@ internal sealed class FanOut(LoadOrder order) : WatchedWrites(order, streams: 10
 /// Simulates Kubernetes' update: a put if the key's revision is the known one, and otherwise a get and a retry. One watch receives each change with the
 /// previous value.
 /// </summary>
-internal sealed class Updates(LoadOrder order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
+internal sealed class Updates(LoadRequest order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
 {
     private long[] _revisions = [];
 

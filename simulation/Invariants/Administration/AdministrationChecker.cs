@@ -20,18 +20,18 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// <param name="options">The node's options.</param>
 /// <param name="routes">Returns the routes that the node last published to its network. It is null if the run uses no addresses.</param>
 /// <param name="startedAt">The startup time, by the node's clock.</param>
-/// <param name="hasLeaderServices">See <see cref="OrderServerChecker.HasLeaderServices"/>.</param>
+/// <param name="hasLeaderServices">See <see cref="AdminRequestServerChecker.HasLeaderServices"/>.</param>
 internal sealed class AdministrationChecker(
     Node node, RaftOptions options, Func<IReadOnlyList<PeerRoute>>? routes, TimeSpan startedAt, Func<bool> hasLeaderServices)
 {
     private readonly RaftNode _raft = node.Raft;
-    private readonly OrderServerChecker _server = new(node.Raft, options)
+    private readonly AdminRequestServerChecker _server = new(node.Raft, options)
     {
         IsBehind = () => !node.Raft.Log.TryTermAt(node.AppliedIndex, out long term) || term != node.Raft.Term,
         HasLeaderServices = hasLeaderServices,
     };
 
-    private readonly OrderClientChecker _client = new(node.Raft, options);
+    private readonly AdminRequestClientChecker _client = new(node.Raft, options);
     private readonly PromotionChecker _promotions = new(node.Raft, options);
     private readonly StandingChecker _standing = new(node.Raft, options);
     private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);

@@ -284,21 +284,21 @@ internal sealed class StepParser(RunPlan plan)
     }
 
     /// <summary>Parses an admin request: the node that receives it, followed by the action and the nodes that it affects.</summary>
-    private OrderStep ReadOrder(Words words)
+    private AdminRequestStep ReadOrder(Words words)
     {
         int asked = words.Node(plan);
-        OrderVerb verb = words.Skip("join") ? OrderVerb.Join : words.Skip("misjoin") ? OrderVerb.Misjoin : words.Skip("transfer") ? OrderVerb.Transfer : OrderVerb.Change;
+        AdminRequestVerb verb = words.Skip("join") ? AdminRequestVerb.Join : words.Skip("misjoin") ? AdminRequestVerb.Misjoin : words.Skip("transfer") ? AdminRequestVerb.Transfer : AdminRequestVerb.Change;
         var changes = new List<MemberChange>();
-        if (verb is OrderVerb.Join or OrderVerb.Misjoin || (verb == OrderVerb.Transfer && words.Skip("to"))) changes.Add(new(words.Node(plan), default));
-        while (verb == OrderVerb.Change && words.Peek is "promote" or "remove")
+        if (verb is AdminRequestVerb.Join or AdminRequestVerb.Misjoin || (verb == AdminRequestVerb.Transfer && words.Skip("to"))) changes.Add(new(words.Node(plan), default));
+        while (verb == AdminRequestVerb.Change && words.Peek is "promote" or "remove")
         {
             MembershipTarget target = words.Next("a verb") == "promote" ? MembershipTarget.Voter : MembershipTarget.Removed;
             changes.Add(new MemberChange(words.Node(plan), target));
         }
 
-        if (verb == OrderVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
+        if (verb == AdminRequestVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
             throw words.Wrong("an order must be join, misjoin, transfer, or promote and remove clauses that name each node once");
-        return new OrderStep(asked, verb, changes, words.For());
+        return new AdminRequestStep(asked, verb, changes, words.For());
     }
 
     private MembershipStep ReadMembers(Words words)

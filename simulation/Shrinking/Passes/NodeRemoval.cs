@@ -70,7 +70,7 @@ internal sealed class NodeRemoval
             case MembershipStep members:
                 List<MemberChange> changes = [.. members.Changes.Where(c => Moved(c.Node) is not null).Select(c => c with { Node = Moved(c.Node)!.Value })];
                 return Moved(members.Node) is { } whom && changes.Count > 0 ? new MembershipStep(whom, changes) : null;
-            case OrderStep order:
+            case AdminRequestStep order:
                 return Moved(order.Node) is { } given && order.Changes.All(c => Moved(c.Node) is not null)
                     ? order with { Node = given, Changes = [.. order.Changes.Select(c => c with { Node = Moved(c.Node)!.Value })] }
                     : null;

@@ -80,7 +80,7 @@ internal sealed partial class SimulatedNode : IStopView
 
     /// <summary>Ends the process after its log's work has finished.</summary>
     /// <returns>How long the process stays down.</returns>
-    public TimeSpan EndInOrder()
+    public TimeSpan FinishGracefulStop()
     {
         StopLimits limits = StopLimits;
         TimeSpan longest = limits.Drain + limits.HandOver + limits.Disk + (_plan.Disk.LatencyMax * 100);

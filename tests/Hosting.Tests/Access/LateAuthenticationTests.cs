@@ -18,7 +18,7 @@ public sealed class LateAuthenticationTests
         await SecuredCluster.SecureAsync(engine);
 
         Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.OrderAsync(stranger, MemberOrders.TransferOrder(1), default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(stranger, MembershipAdmin.TransferOrder(1), default)));
         Assert.Equal(0, backup.Length);
     }
 
@@ -103,7 +103,7 @@ public sealed class LateAuthenticationTests
         {
             Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
             Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
-            await engine.Parts.Losses.OrderAsync(root, new LossOrder([1]), default);
+            await engine.Parts.Losses.AcceptAsync(root, new PendingLossAcceptance([1]), default);
         }
 
         await cluster.UntilLoggedAsync("is enabling authentication again");

@@ -154,7 +154,7 @@ public sealed class QuotaTests
         Assert.Equal([new("", 1)], LeasesByOwner(engine));
     }
 
-    private static Task SetAsync(EmbeddedEngine engine, Quota quota) => QuotaOrders.SetAsync(engine.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
+    private static Task SetAsync(EmbeddedEngine engine, Quota quota) => QuotaAdmin.SetAsync(engine.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
 
     private static ImmutableSortedDictionary<string, int> LeasesByOwner(EmbeddedEngine engine) => engine.Parts.Store.Service.Store!.Newest.LeasesByOwner;
 

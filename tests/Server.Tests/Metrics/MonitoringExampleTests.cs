@@ -26,7 +26,7 @@ public sealed class MonitoringExampleTests
         await leader.StateMachine<EmptyDatabase>().MigrateAsync();
         await leader.Client.Auth.AddUserAsync("shop", "secret");
         foreach (Quota quota in (Quota[])[new(QuotaKind.User, "shop") { Leases = 1 }, new(QuotaKind.Prefix, "shop/") { Keys = 1 }])
-            await QuotaOrders.SetAsync(leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
+            await QuotaAdmin.SetAsync(leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
         await RealCluster.UntilAsync(async () =>
         {
             // These appear with their first measurement.

@@ -77,7 +77,7 @@ public sealed class OwnQuotaTests
     private static Task RunAsync(Quota[] quotas, Func<FaceCluster, Task> test) => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-        foreach (Quota quota in quotas) await QuotaOrders.SetAsync(cluster.Leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
+        foreach (Quota quota in quotas) await QuotaAdmin.SetAsync(cluster.Leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
         await test(cluster);
     });
 }

@@ -16,7 +16,7 @@ public sealed class AdministrationTests
     public void An_order_is_not_decided_before_a_quorum_has_confirmed_the_leader()
     {
         var stage = new Stage();
-        var checker = new OrderServerChecker(stage.Raft(1), stage.Options);
+        var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options);
         void Answer(ulong token, ulong next, OrderStatus status, params NodeEvent[] told)
         {
             checker.BeforeRequest();
@@ -34,7 +34,7 @@ public sealed class AdministrationTests
     public void Leadership_is_not_transferred_while_leader_services_are_running()
     {
         var stage = new Stage();
-        var checker = new OrderServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
+        var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
         MemberOrder order = MemberOrder.Transfer(N2);
         void Answer(ulong token, OrderStatus status, params NodeEvent[] told)
         {
@@ -54,7 +54,7 @@ public sealed class AdministrationTests
     public void An_order_ends_in_time_and_no_request_leaves_without_one()
     {
         var stage = new Stage();
-        var checker = new OrderClientChecker(stage.Raft(2), stage.Options);
+        var checker = new AdminRequestClientChecker(stage.Raft(2), stage.Options);
         MemberOrder order = MemberOrder.Transfer(N3);
         checker.OnGiven(new PendingOrder(order, Ms(100)));
         checker.OnPass(Ms(100));

@@ -65,7 +65,7 @@ public sealed class MemberTests
     public void An_order_is_carried_out_only_while_it_lasts_and_is_done_only_when_it_is_so()
     {
         var stage = new Stage("drop n2>n1 OrderRequest");
-        OrderChecker checker = stage.World.Orders;
+        AdminRequestChecker checker = stage.World.Orders;
         MemberOrder order = MemberOrder.Change([], [N3]);
         var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], order, stage.Raft(1).Membership);
         Red("OPR", "which is over", () => checker.OnProposed(stage[1], term: 1, proposed));

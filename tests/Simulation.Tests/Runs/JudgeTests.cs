@@ -98,12 +98,12 @@ public sealed class JudgeTests
     public void An_order_that_does_not_end_or_is_not_done_is_found()
     {
         var sound = new Stage("order n2 transfer to n1", "addresses yes");
-        Assert.Empty(OrderJudge.FindUnsettled(sound.World, sound.Plan, Patience));
-        Assert.Empty(OrderJudge.FindUndone(sound.World, sound.Plan, Patience));
+        Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, Patience));
+        Assert.Empty(AdminRequestOutcomeChecker.FindUndone(sound.World, sound.Plan, Patience));
         var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1", "addresses yes");
-        Red("LIVE", "does not end", OrderJudge.FindUnsettled(mute.World, mute.Plan, Patience));
+        Red("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, Patience));
         var stuck = new Stage("drop n1>n2 n1>n3 AppendRequest", "addresses yes");
-        Red("LIVE", "n3 does not get its new address", OrderJudge.FindUndone(stuck.World, stuck.Plan, Patience));
+        Red("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, Patience));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     public NodeAuthentication Logins => Parts.Authentication;
 
-    public MemberOrders Members => Parts.Members;
+    public MembershipAdmin Members => Parts.Members;
 
     public NodeBackups Backups => Parts.Backups;
 

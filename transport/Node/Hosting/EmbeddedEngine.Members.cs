@@ -22,7 +22,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default) =>
-        Parts.Members.OrderAsync(by: null, MemberOrders.JoinOrder(node, address), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.JoinOrder(node, address), cancellationToken);
 
     /// <summary>
     /// Promotes a learner to a voter. The learner must have caught up with the leader. You can call this method on any node, and it is safe to retry.
@@ -49,7 +49,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
-        Parts.Members.OrderAsync(by: null, MemberOrders.ChangeOrder(promote, remove), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.ChangeOrder(promote, remove), cancellationToken);
 
     /// <summary>
     /// Makes the leader stop its leader services (hosted services that run only on the leader) and transfer leadership, and waits for the transfer to complete.
@@ -65,7 +65,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
-        Parts.Members.OrderAsync(by: null, MemberOrders.TransferOrder(target), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.TransferOrder(target), cancellationToken);
 
     /// <summary>
     /// Replaces a voter whose data directory was permanently wiped or swapped, and waits until it votes again. The old member is removed, and the node that now
@@ -115,7 +115,7 @@ public sealed partial class EmbeddedEngine
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
-        Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp), cancellationToken);
+        Parts.Losses.AcceptAsync(by: null, new PendingLossAcceptance(giveUp), cancellationToken);
 
     /// <summary>
     /// Makes this node, which has lost log entries that it acknowledged, continue even if corruption has left no data at all. In that case, the cluster
@@ -127,7 +127,7 @@ public sealed partial class EmbeddedEngine
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptEmptyStoreAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
-        Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, MayEmptyStore: true), cancellationToken);
+        Parts.Losses.AcceptAsync(by: null, new PendingLossAcceptance(giveUp, MayEmptyStore: true), cancellationToken);
 
     /// <summary>
     /// Reports what would be lost if you called <c>AcceptLossAsync</c> now, to make this node continue without the acknowledged log entries that it has lost.
@@ -135,5 +135,5 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     /// <inheritdoc cref="AcceptEmptyStoreAsync" path="/param|/exception"/>
     public Task<LossAcceptance> PreviewLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
-        Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, IsDryRun: true), cancellationToken);
+        Parts.Losses.AcceptAsync(by: null, new PendingLossAcceptance(giveUp, IsDryRun: true), cancellationToken);
 }

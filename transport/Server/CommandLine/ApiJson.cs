@@ -47,7 +47,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(UpgradeResponseBody))]
 [JsonSerializable(typeof(MachinesResponseBody))]
 [JsonSerializable(typeof(MachineMemberResponseBody[]))]
-[JsonSerializable(typeof(MachineOrder))]
+[JsonSerializable(typeof(MachineAdminRequest))]
 [JsonSerializable(typeof(MachineAdminResponseBody))]
 [JsonSerializable(typeof(ErrorResponseBody))]
 [JsonSerializable(typeof(Login))]

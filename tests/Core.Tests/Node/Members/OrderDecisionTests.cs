@@ -211,12 +211,12 @@ public sealed class OrderDecisionTests
             (Leader, _order) = (leader, order);
             var addresses = new AddressBook(leader.Raft, leader, guestTime: Ms(20_000));
             addresses.Refresh(leader.Now);
-            Server = new OrderServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
+            Server = new AdminRequestServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
         }
 
         public ScriptedRaft Leader { get; }
 
-        public OrderServer Server { get; }
+        public AdminRequestServer Server { get; }
 
         public OrderAnswer Ask()
         {

@@ -184,13 +184,13 @@ public sealed class OrderRequestTests
             Own = own;
             var addresses = new AddressBook(own.Raft, own, guestTime: Ms(20_000));
             var sender = new MessageSender(own.Raft, own);
-            var server = new OrderServer(own.Raft, addresses, new LeaderServices(own.Raft, default), sender, 0);
-            Client = new OrderClient(own.Raft, ScriptedRaft.Options, addresses, (_, request, now) => server.Serve(request, now), sender, firstId: 50);
+            var server = new AdminRequestServer(own.Raft, addresses, new LeaderServices(own.Raft, default), sender, 0);
+            Client = new AdminRequestClient(own.Raft, ScriptedRaft.Options, addresses, (_, request, now) => server.Serve(request, now), sender, firstId: 50);
         }
 
         public ScriptedRaft Own { get; }
 
-        public OrderClient Client { get; }
+        public AdminRequestClient Client { get; }
 
         public TimeSpan? Wait => Client.NextDeadline - Own.Now;
 

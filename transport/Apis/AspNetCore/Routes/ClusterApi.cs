@@ -33,7 +33,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
-        await OrderAsync(context, MemberOrders.TransferOrder(target)).ConfigureAwait(false);
+        await OrderAsync(context, MembershipAdmin.TransferOrder(target)).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, node.Require().View.Leader, WriteLeader).ConfigureAwait(false);
     }
 
@@ -41,19 +41,19 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId | RequestFields.Address, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        await WriteChangedAsync(context, MemberOrders.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
     }
 
     public async Task PromoteAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.Remove).ConfigureAwait(false);
-        await WriteChangedAsync(context, MemberOrders.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
     }
 
     public async Task RemoveAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.None).ConfigureAwait(false);
-        await WriteChangedAsync(context, MemberOrders.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
     }
 
     /// <summary>Handles the admin request that replaces a voter whose data directory was wiped with the node that now runs under its ID.</summary>
@@ -62,7 +62,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
-        MemberOrders orders = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
+        MembershipAdmin orders = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
         await orders.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
@@ -72,7 +72,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
-        MemberOrders orders = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
+        MembershipAdmin orders = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
         UpgradeOutcome outcome = await orders.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, outcome, static (json, outcome) =>
         {
@@ -88,8 +88,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        var order = new LossOrder(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
-        LossAcceptance accepted = await node.Require().Losses.OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
+        var order = new PendingLossAcceptance(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
+        LossAcceptance accepted = await node.Require().Losses.AcceptAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
@@ -154,7 +154,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         return body;
     }
 
-    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().Members.OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
+    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
 
     private async Task WriteChangedAsync(HttpContext context, MemberOrder order)
     {
@@ -273,7 +273,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// Returns this node's membership component, or throws if the node is not the leader, because only the leader can do <paramref name="what"/>. While there
     /// is no leader, the error is transient, and the request can be retried.
     /// </summary>
-    private async Task<MemberOrders> RequireLeaderAsync(HttpContext context, string what)
+    private async Task<MembershipAdmin> RequireLeaderAsync(HttpContext context, string what)
     {
         NodeParts parts = node.Require();
         EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);

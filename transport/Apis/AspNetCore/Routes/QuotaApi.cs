@@ -24,7 +24,7 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
     public async Task SetAsync(HttpContext context)
     {
         Quota quota = await SmallBody.ReadAsync(context, limits, SetNames, Read).ConfigureAwait(false);
-        await QuotaOrders.SetAsync(Store, Callers.Of(context), quota, context.RequestAborted).ConfigureAwait(false);
+        await QuotaAdmin.SetAsync(Store, Callers.Of(context), quota, context.RequestAborted).ConfigureAwait(false);
 
         // A follower gets the result before it has applied the entry. The quota is already set, so a failure to catch up is not an error.
         _ = await Store.Service.Access.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
@@ -34,7 +34,7 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
     public async Task DeleteAsync(HttpContext context)
     {
         Quota quota = await SmallBody.ReadAsync(context, limits, DeleteNames, Read).ConfigureAwait(false);
-        bool existed = await QuotaOrders.DeleteAsync(Store, Callers.Of(context), quota.Kind, quota.Name, context.RequestAborted).ConfigureAwait(false);
+        bool existed = await QuotaAdmin.DeleteAsync(Store, Callers.Of(context), quota.Kind, quota.Name, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, existed, static (json, succeeded) => json.WriteBoolean("succeeded"u8, succeeded)).ConfigureAwait(false);
     }
 

@@ -36,10 +36,10 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EngineMember? added = members.FirstOrDefault(member => member.Address == address.ToString());
         if (added is { IsVoter: true }) throw UrlTaken();
         uint id = added?.Id ?? await FindNewNodeAsync(call, address, members, context.CancellationToken).ConfigureAwait(false);
-        _ = await OrderAsync(call, MemberOrder.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, MemberOrder.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
         if (!request.IsLearner)
         {
-            _ = await call.Members.OrderAsync(
+            _ = await call.Members.ExecuteAsync(
                 Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
                 (_, reason) => Rejected($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     {
         EtcdCall call = node.Enter(context);
         (EngineMember removed, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
-        _ = await OrderAsync(call, MemberOrder.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, MemberOrder.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
         return new MemberRemoveResponse { Header = call.Header(), Members = { await DescribeAsync(call, others, context).ConfigureAwait(false) } };
     }
 
@@ -64,7 +64,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EtcdCall call = node.Enter(context);
         string address = AddressOf(request.PeerURLs).ToString();
         (EngineMember moved, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
-        if (address != moved.Address) _ = await OrderAsync(call, MemberOrder.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
+        if (address != moved.Address) _ = await SubmitAsync(call, MemberOrder.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
         Member[] all = await DescribeAsync(call, others.Append(moved with { Address = address }), context).ConfigureAwait(false);
         return new MemberUpdateResponse { Header = call.Header(), Members = { all } };
     }
@@ -74,14 +74,14 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EtcdCall call = node.Enter(context);
         (EngineMember learner, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
         if (learner.IsVoter) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member");
-        _ = await OrderAsync(call, MemberOrder.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, MemberOrder.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
         Member[] all = await DescribeAsync(call, others.Append(learner with { IsVoter = true }), context).ConfigureAwait(false);
         return new MemberPromoteResponse { Header = call.Header(), Members = { all } };
     }
 
     /// <summary>Submits an admin request. A rejection uses etcd's text if etcd has one for its cause.</summary>
-    public static Task<bool> OrderAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
-        call.Members.OrderAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
+    public static Task<bool> SubmitAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
+        call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
         {
             (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
             (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !order.Promoted.IsEmpty =>

@@ -110,12 +110,12 @@ internal sealed class NodeBuilder
         var view = new ClusterView(_context, _board, new StatusReport(_context, network, _addresses), service, calls, _stop) { Dialing = transport };
         var store = new NodeStore(service, watches, Metrics);
         var logins = new NodeAuthentication(_context, loop, service.Access);
-        var members = new MemberOrders(_context, calls, service, view, observer, _leaderServices);
+        var members = new MembershipAdmin(_context, calls, service, view, observer, _leaderServices);
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
         var released = new LegacyRejectionCauses(service, calls);
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
-        var machineOrders = new MachineOrders(service, calls, _storage.Machines, migrations);
+        var machineOrders = new MachineAdmin(service, calls, _storage.Machines, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineOrders, released);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, logins.UserOf).ListenTo(Metrics.Requests);
@@ -133,15 +133,15 @@ internal sealed class NodeBuilder
             Store = store,
             Authentication = logins,
             Members = members,
-            Losses = new LossOrders(_context, calls, condition),
+            Losses = new DataLossAdmin(_context, calls, condition),
             Gateway = gateway,
             Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
             MachineOrders = machineOrders,
             Inspector = new MachineInspector(calls, logins, handlers, _storage.Machines.Databases),
             Databases = _storage.Machines.Databases,
             Handlers = handlers,
-            HandlerOrders = new HandlerOrders(_context, new ServiceOrders(service, calls, handlers)),
-            KeptOrders = new KeptOrders(new ServiceOrders(service, calls, handlers)),
+            HandlerOrders = new EventHandlerAdmin(_context, new ServiceAdmin(service, calls, handlers)),
+            KeptOrders = new CallAndTimerAdmin(new ServiceAdmin(service, calls, handlers)),
             Tenures = tenures,
             Backups = new NodeBackups(_context, service, calls, _storage, _fatal) { Archive = archive },
             Stop = _stop,

@@ -20,15 +20,15 @@ internal sealed class NodeParts
 
     public required NodeAuthentication Authentication { get; init; }
 
-    public required MemberOrders Members { get; init; }
+    public required MembershipAdmin Members { get; init; }
 
-    public required LossOrders Losses { get; init; }
+    public required DataLossAdmin Losses { get; init; }
 
     public required ServiceGateway Gateway { get; init; }
 
     public required MachineClients Machines { get; init; }
 
-    public required MachineOrders MachineOrders { get; init; }
+    public required MachineAdmin MachineOrders { get; init; }
 
     public required MachineInspector Inspector { get; init; }
 
@@ -36,9 +36,9 @@ internal sealed class NodeParts
 
     public required NodeHandlers Handlers { get; init; }
 
-    public required HandlerOrders HandlerOrders { get; init; }
+    public required EventHandlerAdmin HandlerOrders { get; init; }
 
-    public required KeptOrders KeptOrders { get; init; }
+    public required CallAndTimerAdmin KeptOrders { get; init; }
 
     public required LeaderTenures Tenures { get; init; }
 

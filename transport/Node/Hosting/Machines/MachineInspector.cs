@@ -41,7 +41,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication logins
     private static StoreRequest RequestToInspect(string name) => StoreRequest.OfService(name, ServiceAccess.Inspect, message: "");
 
     private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
-        new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.ServiceTimeAt(now));
+        new(replica, MachineAdmin.StatusOf(replica, node), node.AppliedIndex, node.ServiceTimeAt(now));
 
     /// <summary>
     /// Authorizes a caller, and inspects a replica on the event loop. A caller without the permission to inspect is accepted only if it may take a backup.

@@ -24,7 +24,7 @@ namespace DEngine.StateMachines;
 /// </summary>
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
 internal sealed class ServiceGateway(
-    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineOrders orders, LegacyRejectionCauses released)
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin orders, LegacyRejectionCauses released)
 {
     private const int ThrownLengthMax = 1000;
 

@@ -92,7 +92,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
                 break;
             case JoinFailed { Order: var order, Answer: var answer }:
-                string reason = OrderText.Of(order, answer);
+                string reason = AdminRequestText.Of(order, answer);
                 if (order.Node == self) _whyNotJoined = reason;
                 if (_failures.IsDue((order.Node, answer.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
                 break;

@@ -47,5 +47,5 @@ public sealed partial class EmbeddedEngine
     [Obsolete("Use AcceptLossAsync(cancellationToken: token). It throws InvalidRequestException where this returns false.")]
     [EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
     public async Task<bool> AcceptLossAsync(CancellationToken cancellation) =>
-        await Parts.Losses.TryOrderAsync(by: null, new LossOrder(GiveUp: null), cancellation).ConfigureAwait(false) is not null;
+        await Parts.Losses.TryAcceptAsync(by: null, new PendingLossAcceptance(GiveUp: null), cancellation).ConfigureAwait(false) is not null;
 }

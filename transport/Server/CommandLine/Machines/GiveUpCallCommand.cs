@@ -4,14 +4,14 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Machines;
 
 /// <summary>Implements <c>machine give-up NAME KEY</c>, which ends a pending external call with an unknown outcome.</summary>
-internal sealed class GiveUpCallCommand(Terminal terminal) : MachineOrderCommand(terminal, "/machines/give-up")
+internal sealed class GiveUpCallCommand(Terminal terminal) : MachineAdminCommand(terminal, "/machines/give-up")
 {
     private readonly Argument<string> _key = new("KEY") { Description = "The key of the external call, as listed by `dengine machine show`" };
 
     protected override Command Define() =>
         new("give-up", "Stop retrying a pending external call; the service is told that its outcome is unknown") { Name, _key };
 
-    protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Key: parsed.GetValue(_key));
+    protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Key: parsed.GetValue(_key));
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

@@ -16,7 +16,7 @@ internal sealed record MachineResponseBody(
 
 internal sealed record MachineMemberResponseBody(uint Id, int? Version, long? HaltedAt, string? Problem);
 
-internal sealed record MachineOrder(
+internal sealed record MachineAdminRequest(
     string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null, string? Key = null, bool? All = null);
 
 internal sealed record MachineAdminResponseBody(
@@ -103,7 +103,7 @@ internal static class MachineCommand
         protected override int ExitCodeOf(byte[] body) => Read(body).Any(machine => machine.HasProblem) ? ExitCode.No : ExitCode.Done;
     }
 
-    private sealed class Raise(Terminal terminal) : MachineOrderCommand(terminal, "/machines/raise", isLengthy: true)
+    private sealed class Raise(Terminal terminal) : MachineAdminCommand(terminal, "/machines/raise", isLengthy: true)
     {
         private string? _halt;
 
@@ -140,7 +140,7 @@ internal static class MachineCommand
             return reply;
         }
 
-        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!);
+        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!);
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
@@ -152,7 +152,7 @@ internal static class MachineCommand
         protected override int ExitCodeOf(byte[] body) => _halt is null && AnswerOf(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
     }
 
-    private sealed class Skip(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip")
+    private sealed class Skip(Terminal terminal) : MachineAdminCommand(terminal, "/machines/skip")
     {
         private readonly Argument<long> _entry = new("ENTRY")
         {
@@ -162,46 +162,46 @@ internal static class MachineCommand
 
         protected override Command Define() => new("skip", "Skip the command that halted a state machine, on all nodes") { Name, _entry };
 
-        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
+        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
 
         protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} continues without entry {parsed.GetValue(_entry)}");
     }
 
-    private sealed class Adopt(Terminal terminal) : MachineOrderCommand(terminal, "/machines/adopt")
+    private sealed class Adopt(Terminal terminal) : MachineAdminCommand(terminal, "/machines/adopt")
     {
         private readonly Argument<uint> _node = new("NODE") { Description = "The ID of the node whose state is correct", CustomParser = WholeNumber.From(1u) };
 
         protected override Command Define() =>
             new("adopt", "Resume a halted state machine from one node's state; the other nodes discard theirs") { Name, _node };
 
-        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
+        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
             Say($"{parsed.GetValue(Name)} continues with the state of node {parsed.GetValue(_node)}");
     }
 
-    private sealed class SkipEvent(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip-event")
+    private sealed class SkipEvent(Terminal terminal) : MachineAdminCommand(terminal, "/machines/skip-event")
     {
         private readonly Argument<string> _handler = HandlerArgument();
         private readonly Argument<string> _position = new("POSITION") { Description = "The position of the event that the handler is processing" };
 
         protected override Command Define() => new("skip-event", "Skip the event on which an event handler keeps failing") { Name, _handler, _position };
 
-        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
+        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
             Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "
                 + $"event {parsed.GetValue(_position)}");
     }
 
-    private sealed class RemoveHandler(Terminal terminal) : MachineOrderCommand(terminal, "/machines/remove-handler")
+    private sealed class RemoveHandler(Terminal terminal) : MachineAdminCommand(terminal, "/machines/remove-handler")
     {
         private readonly Argument<string> _handler = HandlerArgument();
 
         protected override Command Define() =>
             new("remove-handler", "Discard the events that are retained for a handler that the application no longer registers") { Name, _handler };
 
-        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
+        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
 
         protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
             ? Say($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")

@@ -26,7 +26,7 @@ internal static class ReplacementText
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
         ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` to add it. {NewMachine}",
         ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` to add it again.",
-        ReplacementReason.Outdated => OrderText.Outdated(node, refused.Level),
+        ReplacementReason.Outdated => AdminRequestText.Outdated(node, refused.Level),
         ReplacementReason.NotReplaced => $"Node {node} is already a voter on its current data directory, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.WrongDirectory =>
             $"Node {node} is running on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "

@@ -11,7 +11,7 @@ namespace DEngine.Core.Orders;
 /// Sends admin requests from this node to the leader, and to any later leader, until they complete. Each admin request has one message outstanding at a time. A
 /// node that its configuration file lists as a learner issues its own join request whenever it is not a voter and hears from no leader.
 /// </summary>
-internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
+internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
 {
     private const int OrdersMax = 16;
 

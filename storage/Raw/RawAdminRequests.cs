@@ -12,7 +12,7 @@ namespace DEngine.Storage.Raw;
 /// </summary>
 /// <param name="node">The node that executes the requests, as it does for an embedded engine.</param>
 /// <param name="timeout">The timeout of each request.</param>
-internal sealed class RawOrders(Node node, TimeSpan timeout)
+internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
 {
     private readonly List<(RawRequest Request, PendingOrder Order)> _orders = [];
     private readonly List<(RawRequest Request, Replacement Replacement, TimeSpan Deadline)> _replacements = [];

@@ -8,7 +8,7 @@ namespace DEngine.Calls;
 /// <summary>
 /// Executes the admin requests about a pending external call, and about timers and call results that have failed. See docs/guides/calls.md. Thread-safe.
 /// </summary>
-internal sealed class KeptOrders(ServiceOrders orders)
+internal sealed class CallAndTimerAdmin(ServiceAdmin orders)
 {
     /// <summary>The maximum number of entries that are proposed concurrently.</summary>
     private const int Batch = 64;

@@ -8,13 +8,13 @@ namespace DEngine.Engine;
 /// <summary>
 /// Executes the admin request to continue although acknowledged writes may be lost. This node executes it by itself, without a leader. Thread-safe.
 /// </summary>
-internal sealed class LossOrders(NodeContext context, LoopCalls loop, NodeCondition condition)
+internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCondition condition)
 {
-    public async Task<LossAcceptance> OrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken) =>
-        await TryOrderAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
+    public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance order, CancellationToken cancellationToken) =>
+        await TryAcceptAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
 
     /// <returns>The result, or null if there is no loss to accept on this node.</returns>
-    public async Task<LossAcceptance?> TryOrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken)
+    public async Task<LossAcceptance?> TryAcceptAsync(Administrator? by, PendingLossAcceptance order, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];
         (LossAnswer answer, LossCost cost) = await loop.AskAsync(by, Order, cancellationToken).ConfigureAwait(false);

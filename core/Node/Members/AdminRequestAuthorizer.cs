@@ -8,10 +8,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// Authorizes admin requests before they reach the <see cref="OrderServer"/>, so that a leader executes a request only for a caller who has the permission
+/// Authorizes admin requests before they reach the <see cref="AdminRequestServer"/>, so that a leader executes a request only for a caller who has the permission
 /// (A1).
 /// </summary>
-internal sealed class OrderRights(RaftNode raft, Applier applier, OrderServer server)
+internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, AdminRequestServer server)
 {
     public OrderResponse Serve(NodeId from, OrderRequest request, TimeSpan now)
     {

@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Orders;
 
 /// <summary>A leader decides an order by what it has heard since the order came, and acts once on each token (Z12).</summary>
-public sealed class OrderServerTests
+public sealed class AdminRequestServerTests
 {
     private static readonly NodeId N1 = new(1);
     private static readonly NodeId N2 = new(2);
@@ -155,7 +155,7 @@ public sealed class OrderServerTests
     /// <summary>n1 leads and serves orders; each request brings the token of the answer before.</summary>
     private sealed class Desk
     {
-        private readonly OrderServer _server;
+        private readonly AdminRequestServer _server;
 
         public Desk(int nodes, int learners = 0)
         {
@@ -163,7 +163,7 @@ public sealed class OrderServerTests
             Raft = Cluster.Elect(1).Raft;
             Turn();
             var network = new LoneNode();
-            _server = new OrderServer(
+            _server = new AdminRequestServer(
                 Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)), new LeaderServices(Raft, default), new MessageSender(Raft, network), firstToken: 100);
         }
 

@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.Machines;
 /// <summary>
 /// The base class of admin requests for timers and call results that have thrown an exception. The arguments are <c>NAME (INDEX | --all)</c>.
 /// </summary>
-internal abstract class FailedOrderCommand(Terminal terminal, string verb, string description) : MachineOrderCommand(terminal, $"/machines/{verb}")
+internal abstract class FailedWorkCommand(Terminal terminal, string verb, string description) : MachineAdminCommand(terminal, $"/machines/{verb}")
 {
     private readonly Option<bool> _all = new("--all") { Description = "All failed timers and call results, oldest first" };
     private readonly Argument<long?> _index = new("INDEX")
@@ -26,7 +26,7 @@ internal abstract class FailedOrderCommand(Terminal terminal, string verb, strin
         return command;
     }
 
-    protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_index), All: parsed.GetValue(_all));
+    protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_index), All: parsed.GetValue(_all));
 
     protected int FailForNone(ParseResult parsed) => Terminal.Fail(ExitCode.No, parsed.GetValue(_index) is { } index
         ? $"{parsed.GetValue(Name)} has no failed timer or call result with index {index}; `dengine machine show {parsed.GetValue(Name)}` lists the failed ones"
@@ -35,7 +35,7 @@ internal abstract class FailedOrderCommand(Terminal terminal, string verb, strin
 
 /// <summary>Implements <c>machine retry</c>.</summary>
 internal sealed class RetryFailedCommand(Terminal terminal)
-    : FailedOrderCommand(terminal, "retry", "Retry a failed timer or external call result; exit code 1 if it fails again")
+    : FailedWorkCommand(terminal, "retry", "Retry a failed timer or external call result; exit code 1 if it fails again")
 {
     protected override int Show(ParseResult parsed, byte[] body) => AnswerOf(body) switch
     {
@@ -53,7 +53,7 @@ internal sealed class RetryFailedCommand(Terminal terminal)
 
 /// <summary>Implements <c>machine drop</c>.</summary>
 internal sealed class DropFailedCommand(Terminal terminal)
-    : FailedOrderCommand(terminal, "drop", "Discard a failed timer or external call result; the service never receives it")
+    : FailedWorkCommand(terminal, "drop", "Discard a failed timer or external call result; the service never receives it")
 {
     protected override int Show(ParseResult parsed, byte[] body) =>
         AnswerOf(body).Dropped is > 0 and var dropped

@@ -6,7 +6,7 @@ namespace DEngine.Engine;
 /// <param name="GiveUp">The nodes with longer logs that are permanently lost.</param>
 /// <param name="MayEmptyStore">Whether to accept the loss even if no data is left.</param>
 /// <param name="IsDryRun">Whether the node only reports what would be lost.</param>
-internal sealed record LossOrder(IEnumerable<uint>? GiveUp, bool MayEmptyStore = false, bool IsDryRun = false)
+internal sealed record PendingLossAcceptance(IEnumerable<uint>? GiveUp, bool MayEmptyStore = false, bool IsDryRun = false)
 {
     public bool Allows(LossCost cost) => !IsDryRun && (MayEmptyStore || !cost.EmptiesStore);
 }

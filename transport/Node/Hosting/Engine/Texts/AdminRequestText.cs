@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Engine.Texts;
 
 /// <summary>The messages that explain why an admin request has not completed, and what to do.</summary>
-internal static class OrderText
+internal static class AdminRequestText
 {
     private const string Recover = "If a majority of the voters is permanently lost, see `dengine recover`.";
 

@@ -13,7 +13,7 @@ namespace DEngine.Core.Orders;
 /// <param name="addresses">The addresses of the leader's connections.</param>
 /// <param name="services">The leader services, which stop before a request takes leadership away.</param>
 /// <param name="probeId">The ID of this request's <see cref="JoinProbe"/>.</param>
-internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderServices services, ulong probeId)
+internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, LeaderServices services, ulong probeId)
 {
     private JoinProbe _reached;
     private NodeIdentity _reachedDirectory;

@@ -12,11 +12,11 @@ namespace DEngine.Core.Orders;
 /// carries a token for the next message. The token is valid once, and only while the term and the membership are unchanged, so a late or duplicated message
 /// cannot undo anything (Z12).
 /// </summary>
-internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderServices services, MessageSender sender, ulong firstToken)
+internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, LeaderServices services, MessageSender sender, ulong firstToken)
 {
     private const int OrdersMax = 256;
 
-    private readonly List<ServedOrder> _orders = [];
+    private readonly List<ServedAdminRequest> _orders = [];
     private ulong _lastToken = firstToken >> 1;
 
     /// <summary>Called when this leader responds that an admin request is done.</summary>
@@ -44,7 +44,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
         }
         else
         {
-            served = new ServedOrder(raft, addresses, services, ++_lastToken);
+            served = new ServedAdminRequest(raft, addresses, services, ++_lastToken);
             answer = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
         }
 
@@ -67,7 +67,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
-    private OrderAnswer Decide(ServedOrder served, MemberOrder order, OrderStatus? objection, TimeSpan now)
+    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder order, OrderStatus? objection, TimeSpan now)
     {
         if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
         if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);

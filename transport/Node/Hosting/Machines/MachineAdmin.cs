@@ -17,7 +17,7 @@ namespace DEngine.StateMachines;
 /// <summary>
 /// Reports the versions and halts of the application's state machines, and executes the admin requests about them. See docs/guides/releases.md. Thread-safe.
 /// </summary>
-internal sealed class MachineOrders(StoreService service, LoopCalls loop, HostedMachines machines, MigrationWait migrations)
+internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedMachines machines, MigrationWait migrations)
 {
     /// <inheritdoc cref="EmbeddedEngine.GetStateMachinesAsync"/>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken) =>

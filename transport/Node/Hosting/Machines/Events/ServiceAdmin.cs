@@ -10,7 +10,7 @@ namespace DEngine.Events;
 /// <summary>
 /// Provides the two steps of an admin request to a service: reading its replicated state, and writing the entries that change it. Thread-safe.
 /// </summary>
-internal sealed class ServiceOrders(StoreService service, LoopCalls loop, NodeHandlers handlers)
+internal sealed class ServiceAdmin(StoreService service, LoopCalls loop, NodeHandlers handlers)
 {
     /// <summary>Reads the service's state, including everything that was committed when this method was called.</summary>
     public async Task<ServiceData> ReadAsync(Administrator? by, string name, CancellationToken cancellationToken)

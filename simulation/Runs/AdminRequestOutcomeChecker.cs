@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Runs;
 /// <summary>
 /// Checks that, after the faults have ended, eligible nodes join and admin requests complete. No other check would notice a leader that just keeps waiting.
 /// </summary>
-internal static class OrderJudge
+internal static class AdminRequestOutcomeChecker
 {
     /// <returns>
     /// A failure message, or an empty string if all admin requests have ended and each spare node either has the role that its file asks for or has been

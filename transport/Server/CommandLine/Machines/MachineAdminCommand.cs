@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace DEngine.Server.CommandLine.Machines;
 
 /// <summary>The base class of commands that send an admin request for one state machine.</summary>
-internal abstract class MachineOrderCommand(Terminal terminal, string path, bool isLengthy = false) : ClusterCommand(terminal, isLengthy: isLengthy)
+internal abstract class MachineAdminCommand(Terminal terminal, string path, bool isLengthy = false) : ClusterCommand(terminal, isLengthy: isLengthy)
 {
     protected Argument<string> Name { get; } = MachineCommand.NameArgument();
 
@@ -13,11 +13,11 @@ internal abstract class MachineOrderCommand(Terminal terminal, string path, bool
 
     protected static bool HasChanged(byte[] body) => AnswerOf(body).Changed == true;
 
-    protected abstract MachineOrder OrderOf(ParseResult parsed);
+    protected abstract MachineAdminRequest OrderOf(ParseResult parsed);
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineOrder);
+        byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineAdminRequest);
         ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
         return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.WrongUse,
             $"this endpoint does not support {path}: it is a node that runs an older release, or a monitoring port. "

@@ -1,7 +1,7 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
 /// <summary>The kinds of admin requests.</summary>
-internal enum OrderVerb
+internal enum AdminRequestVerb
 {
     Join,
 
@@ -18,4 +18,4 @@ internal enum OrderVerb
 /// <param name="Verb">The kind of admin request.</param>
 /// <param name="Changes">The nodes that the request is about. Only a membership change uses their target roles.</param>
 /// <param name="Patience">How long the node tries.</param>
-internal sealed record OrderStep(int Node, OrderVerb Verb, IReadOnlyList<MemberChange> Changes, TimeSpan Patience) : NodeStep(Node);
+internal sealed record AdminRequestStep(int Node, AdminRequestVerb Verb, IReadOnlyList<MemberChange> Changes, TimeSpan Patience) : NodeStep(Node);

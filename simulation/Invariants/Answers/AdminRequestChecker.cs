@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// committed membership while the request was pending. A finished request has no later effect, unless its outcome was unknown, and a request that is reported
 /// to have changed nothing never takes effect (Z12). A removed node stays removed (Z13).
 /// </summary>
-internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
+internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Given> _open = [];
     private readonly List<MemberOrder> _uncertain = [];

@@ -9,7 +9,7 @@ using DEngine.Tls;
 namespace DEngine.Quotas;
 
 /// <summary>Sets and deletes quotas for an administrator, whose permission is checked again when the log entry is applied.</summary>
-internal static class QuotaOrders
+internal static class QuotaAdmin
 {
     /// <summary>Sets the limits that the quota names, and leaves its other limits as they are.</summary>
     public static async Task SetAsync(NodeStore store, Caller caller, Quota quota, CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ namespace DEngine.Engine;
 /// <summary>
 /// Handles the admin requests that the leader executes: membership changes, leadership transfers, member replacements and feature level upgrades. Thread-safe.
 /// </summary>
-internal sealed class MemberOrders(
+internal sealed class MembershipAdmin(
     NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, LeaderServices leaderServices)
 {
     public static MemberOrder JoinOrder(uint node, string? address) =>
@@ -26,15 +26,15 @@ internal sealed class MemberOrders(
 
     public static MemberOrder TransferOrder(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
 
-    public Task<bool> OrderAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
-        OrderAsync(by, order, context.Services.RequestTimeout, errorOf: null, cancellationToken);
+    public Task<bool> ExecuteAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
+        ExecuteAsync(by, order, context.Services.RequestTimeout, errorOf: null, cancellationToken);
 
     /// <param name="by">The administrator, or null if the application is the caller.</param>
     /// <param name="order">The requested change.</param>
     /// <param name="patience">How long the request may wait for its turn.</param>
     /// <param name="errorOf">Creates another API's exception from the status and the message of a rejection that changed nothing.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the request.</param>
-    public async Task<bool> OrderAsync(
+    public async Task<bool> ExecuteAsync(
         Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
         if (!order.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
@@ -45,7 +45,7 @@ internal sealed class MemberOrders(
         if (answer.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
             (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
-        string reason = context.Advise(OrderText.Of(order, answer));
+        string reason = context.Advise(AdminRequestText.Of(order, answer));
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// Checks the node that responds to admin requests. Each response must be true when it is sent, even one that only says to wait. A token is valid only once. A
 /// leader decides only after a quorum has confirmed its leadership since the request arrived, and acts if and only if it says so (Z12).
 /// </summary>
-internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
+internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions options)
 {
     /// <summary>The minimum number of newer tokens that must be issued before a token expires.</summary>
     private const ulong TokensKept = 16;

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// Checks the node that issues admin requests. A request must end with a final response or soon after its deadline, and must remember whether a leader may have
 /// acted on it (Z12). Except for its own join, a node sends no request that an operator has not given it.
 /// </summary>
-internal sealed class OrderClientChecker(RaftNode raft, RaftOptions options)
+internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions options)
 {
     private readonly List<PendingOrder> _orders = [];
     private readonly List<Asked> _asked = [];

@@ -6,7 +6,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Events;
 
 /// <summary>Executes the admin requests about a stuck event handler. See docs/guides/services.md. Thread-safe.</summary>
-internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
+internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin orders)
 {
     /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
