@@ -103,7 +103,7 @@ internal sealed class RestoredCluster
         }
 
         BackupFileChecker.JudgeInterrupted(_backup, disk);
-        _world.Nodes[position].Disk.Become(disk);
+        _world.Nodes[position].Disk.ReplaceWith(disk);
     }
 
     /// <summary>Starts a node whose restore has completed. At startup, its records are compared with the model.</summary>

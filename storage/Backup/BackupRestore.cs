@@ -15,7 +15,7 @@ namespace DEngine.Storage.Backups;
 /// <summary>Creates the data directory for a node of a new cluster from a backup.</summary>
 internal static class BackupRestore
 {
-    public const string OfWitness =
+    public const string WitnessMessage =
         "This data directory or snapshot belongs to a witness, which stores no data. Use the data directory or a backup of another node.";
 
     private const string OfNode =
@@ -59,7 +59,7 @@ internal static class BackupRestore
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         source.ReadExactly(header);
         source.Position -= header.Length;
-        return PagedIntake.IsNeeded(snapshot.Bytes, freeBytes, options) && !IsOld(source) && SnapshotFormat.LevelIn(header) >= FeatureLevel.Fifth;
+        return SnapshotPageConverter.IsNeeded(snapshot.Bytes, freeBytes, options) && !IsOld(source) && SnapshotFormat.LevelIn(header) >= FeatureLevel.Fifth;
     }
 
     /// <summary>
@@ -95,7 +95,7 @@ internal static class BackupRestore
             using var values = new ScratchValues(disk);
             if (RevisionBump.Write(source, snapshot, bump, files, values) is not { } bumped) return Changed;
             _ = files.Load(bumped, restore);
-            return restore.LacksData ? OfWitness : restore.Membership is null ? null : OfNode;
+            return restore.LacksData ? WitnessMessage : restore.Membership is null ? null : OfNode;
         }
 
         if (IsOld(source))
@@ -125,7 +125,7 @@ internal static class BackupRestore
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
         if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space to unpack the backup's keys and values into page files.");
-        return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
+        return restore.LacksData ? WitnessMessage : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
     }
 
     private static bool IsOld(Stream source)

@@ -26,7 +26,7 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Identifies the current boot of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    public const string WaysOut = $"{OtherCopies} If neither is possible, {NodeRecovery.RestoreAdvice}";
+    public const string RestoreAdvice = $"{OtherCopies} If neither is possible, {NodeRecovery.RestoreAdvice}";
 
     private const string OtherCopies = "Save the data directory of another node, or replace the file with an intact copy.";
 
@@ -95,8 +95,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _))) copy.Delete(HardStateFile.Name);
         using var hardStates = new HardStateFile(copy);
         hardStates.Read();
-        bool isEndUnknown = OtherLog is null && !hardStates.IsThere;
-        if (HasMachineNote) new LossNote(copy, machine: null).Write();
+        bool isEndUnknown = OtherLog is null && !hardStates.Exists;
+        if (HasMachineNote) new UnsyncedLossMarker(copy, machine: null).Write();
         IdentityRecord directory = DirectoryIdentity.Peek(copy);
         NodeIdentity owner = OtherLog is null ? WriteAheadLog.OwnerOf(copy) : OwnerOfOtherLog;
         bool isMixed = !owner.IsNone && !directory.Identity.IsNone && owner != directory.Identity;
@@ -164,10 +164,10 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             throw new LostValueException(lost.Damage, lost.Record.Key, found.Log.LastIndex);
         }
 
-        if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
+        if (applier.LacksData) throw new IOException(BackupRestore.WitnessMessage);
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
             ? "The data directory has no log entries, so there is nothing to save."
             : $"Nothing can be saved, because the first log entries cannot be read: {found.Storage.Damage}. Keep the directory. "
-                + (Salvage is null ? WaysOut : $"{OtherCopies} If neither is possible, restore from the archive or a backup with 'dengine snapshot restore'."));
+                + (Salvage is null ? RestoreAdvice : $"{OtherCopies} If neither is possible, restore from the archive or a backup with 'dengine snapshot restore'."));
     }
 }

@@ -54,7 +54,7 @@ internal sealed class DirectoryLock : IDisposable
         catch (Exception error)
         {
             UnixLock.Close(folder);
-            if (error is IOException taken && DiskErrors.IsTaken(taken)) throw InUse(directory, path, error);
+            if (error is IOException taken && DiskErrors.IsLocked(taken)) throw InUse(directory, path, error);
             throw;
         }
     }
@@ -111,7 +111,7 @@ internal sealed class DirectoryLock : IDisposable
             // FileShare.None is flock(LOCK_EX | LOCK_NB) on Unix.
             return File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException error) when (DiskErrors.IsTaken(error))
+        catch (IOException error) when (DiskErrors.IsLocked(error))
         {
             throw InUse(directory, path, error);
         }

@@ -29,7 +29,7 @@ internal static class DiskErrors
     public static bool IsDeviceFault(IOException error) => (error.HResult == DeviceFaultUnix && !OperatingSystem.IsWindows()) || IsFull(error);
 
     /// <summary>Returns true if another process holds the file's lock.</summary>
-    public static bool IsTaken(IOException error) => error.HResult switch
+    public static bool IsLocked(IOException error) => error.HResult switch
     {
         SharingViolationWindows => true,
         WouldBlockLinux => OperatingSystem.IsLinux(),

@@ -44,10 +44,10 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
     /// Gives a file to this owner. A failure is ignored, because on some volumes the mount options determine the owner, and a node that cannot open a file
     /// reports who owns it.
     /// </summary>
-    public void Take(SafeFileHandle file) => _ = ChangeOwner(file, User, Group);
+    public void ApplyTo(SafeFileHandle file) => _ = ChangeOwner(file, User, Group);
 
-    /// <inheritdoc cref="Take(SafeFileHandle)"/>
-    public void Take(string path) => _ = ChangeOwnerWithoutFollowing(path, User, Group);
+    /// <inheritdoc cref="ApplyTo(SafeFileHandle)"/>
+    public void ApplyTo(string path) => _ = ChangeOwnerWithoutFollowing(path, User, Group);
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Status(int directory, string path, int flags, uint mask, ref uint status);

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Disk;
 internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDisk own) : IDisk
 {
     /// <summary>The files of the original disk, by their current names.</summary>
-    private readonly Dictionary<string, Loan> _loans = names.ToDictionary(static name => name, static name => new Loan(name), StringComparer.Ordinal);
+    private readonly Dictionary<string, OverlaidFile> _loans = names.ToDictionary(static name => name, static name => new OverlaidFile(name), StringComparer.Ordinal);
 
     public long FreeBytes => own.FreeBytes;
 
@@ -19,13 +19,13 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
 
     public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
 
-    public IDiskFile Open(string name) => _loans.TryGetValue(name, out Loan? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
+    public IDiskFile Open(string name) => _loans.TryGetValue(name, out OverlaidFile? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
 
     public bool Exists(string name) => _loans.ContainsKey(name) || own.Exists(name);
 
     public void Rename(string oldName, string newName)
     {
-        if (_loans.Remove(oldName, out Loan? loan))
+        if (_loans.Remove(oldName, out OverlaidFile? loan))
         {
             own.Delete(newName);
             _loans[newName] = loan;
@@ -52,7 +52,7 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
     }
 
     /// <summary>The state that the handles of one original file share.</summary>
-    private sealed class Loan(string original)
+    private sealed class OverlaidFile(string original)
     {
         public string Original => original;
 
@@ -63,7 +63,7 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
         public long? Length { get; set; }
     }
 
-    private sealed class BorrowedFile(Loan loan, IDiskFile source) : IDiskFile
+    private sealed class BorrowedFile(OverlaidFile loan, IDiskFile source) : IDiskFile
     {
         public long Length => loan.Length ?? source.Length;
 

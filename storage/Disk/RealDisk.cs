@@ -26,7 +26,7 @@ public sealed class RealDisk : IDisk
         PrivateFiles.MakeDirectory(_directory);
         Owner = FileOwner.ToKeep(PathOf(Identity.DirectoryIdentity.FileName), PathOf(LockName), _directory);
         _lock = new DirectoryLock(_directory);
-        Owner?.Take(PathOf(LockName));
+        Owner?.ApplyTo(PathOf(LockName));
     }
 
     /// <summary>
@@ -154,7 +154,7 @@ public sealed class RealDisk : IDisk
             if (mode == FileMode.CreateNew)
             {
                 PrivateFiles.Restrict(handle);
-                Owner?.Take(handle);
+                Owner?.ApplyTo(handle);
             }
 
             _open.Add(handle, name);

@@ -50,7 +50,7 @@ internal sealed class FilledGaps
     }
 
     /// <summary>Returns the last segment that must be removed together with the given one.</summary>
-    public long LastToLeave(long sequence)
+    public long LastToRemove(long sequence)
     {
         long last = sequence;
         foreach ((long from, long through) in _filled)

@@ -61,7 +61,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public static LogAddress LostReach => new(int.MaxValue, 0);
 
     /// <summary>The log's status as the copy records it, or as the next write will record it.</summary>
-    public LogStanding Standing { get; private set; }
+    public LogCompleteness Standing { get; private set; }
 
     /// <summary>Everything in the log before this address was durable when the copy was written. The default value means that this is unknown.</summary>
     public LogAddress Reach { get; private set; }
@@ -90,7 +90,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// Whether the file exists with both of its slots, readable or not. They are created before the log's first segment, so if they are missing, a part of the
     /// directory is gone.
     /// </summary>
-    public bool IsThere { get; private set; }
+    public bool Exists { get; private set; }
 
     /// <summary>Whether a file with this name is the copy, under either its normal or its temporary name.</summary>
     public static bool IsNameOf(string file) => file is Name or AgainName;
@@ -101,13 +101,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// </summary>
     public HardState? Read()
     {
-        (_version, Standing, Reach, Newest, Owner, Life, IsThere, Committed) = (0, LogStanding.Unknown, default, default, default, 0, false, 0);
+        (_version, Standing, Reach, Newest, Owner, Life, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
         string name = disk.Exists(Name) ? Name : AgainName;
         if (!disk.Exists(name)) return null;
         using IDiskFile file = disk.Open(name);
         Span<byte> slots = stackalloc byte[2 * SlotBytes];
         slots.Clear();
-        IsThere = file.Read(0, slots) == slots.Length;
+        Exists = file.Read(0, slots) == slots.Length;
         int readable = 0;
         for (int slot = 0; slot < 2; slot++)
         {
@@ -131,7 +131,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
 
         // The unreadable slot may have been newer, and may have recorded that the log lacks more. Opening the log writes its incarnation into both slots.
-        (Standing, Committed) = (LogStanding.Unknown, 0);
+        (Standing, Committed) = (LogCompleteness.Unknown, 0);
         return null;
     }
 
@@ -143,7 +143,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// <param name="standing">The log's status.</param>
     /// <param name="reach">How far the log is known to be durable, or to have been durable once.</param>
     /// <param name="committed">How far the log is known to be committed, or 0 if that is unknown.</param>
-    public void Open(HardState hardState, LogStanding standing, LogAddress reach, long committed = 0)
+    public void Open(HardState hardState, LogCompleteness standing, LogAddress reach, long committed = 0)
     {
         Read();
         (Standing, Reach, Committed) = (standing, reach, committed);
@@ -167,7 +167,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
 
     /// <summary>
     /// Renames the file and renames it back. If an earlier process failed to sync the directory, the name is visible but not on the device (see
-    /// <see cref="SegmentFiles.NameAgain"/>). Without this file, the log is rejected.
+    /// <see cref="SegmentFiles.RenameAndRestore"/>). Without this file, the log is rejected.
     /// </summary>
     private void NameAgain()
     {
@@ -201,10 +201,10 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public long BytesAhead(LogAddress reach) => reach.Packed - _durableReach.Packed;
 
     /// <summary>Records a new status of the log, which is durable after <see cref="Sync"/>.</summary>
-    public void Write(LogStanding standing)
+    public void Write(LogCompleteness standing)
     {
         if (standing == Standing && !_isRejected) return;
-        LogStanding before = Standing;
+        LogCompleteness before = Standing;
         Standing = standing;
         try
         {
@@ -342,7 +342,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         copy = new Copy(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
             new HardState(BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(bytes[24..]))),
-            (LogStanding)bytes[StandingOffset],
+            (LogCompleteness)bytes[StandingOffset],
             LogAddress.Unpack(BinaryPrimitives.ReadInt64LittleEndian(bytes[ReachOffset..])),
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[OwnerOffset..])),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[LifeOffset..]),
@@ -355,5 +355,5 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     private readonly record struct Copy(
-        long Version, HardState HardState, LogStanding Standing, LogAddress Reach, NodeIdentity Owner, uint Life, long Committed);
+        long Version, HardState HardState, LogCompleteness Standing, LogAddress Reach, NodeIdentity Owner, uint Life, long Committed);
 }

@@ -84,13 +84,13 @@ public sealed record LogInspection
 
         // Read the copy before the log, because the node may be running, and a log only grows. A read that overlaps a write is not corruption, so it is
         // retried.
-        bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.IsThere;
+        bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.Exists;
         var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged, KeepsPayloads = false };
         string damage;
         try
         {
             replay.Run(FindNeeded(disk, copy.Reach, sequences));
-            if (!copy.IsThere) throw LogErrors.CopyGone();
+            if (!copy.Exists) throw LogErrors.CopyGone();
             if (copy.Contradicts(replay.HardState)) throw LogErrors.TwoVotes(replay.HardState, copy.Newest);
             damage = LogErrors.Of(replay);
         }

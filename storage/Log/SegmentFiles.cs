@@ -44,7 +44,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    /// <summary>Restores the names of segments whose <see cref="NameAgain"/> was interrupted by the end of a process.</summary>
+    /// <summary>Restores the names of segments whose <see cref="RenameAndRestore"/> was interrupted by the end of a process.</summary>
     public void FinishNaming()
     {
         foreach (string name in disk.List())
@@ -58,7 +58,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     /// Renames a segment and renames it back. A directory sync that failed in an earlier process leaves a name that is visible and counts as clean, but is not
     /// on the device. Only renaming the file makes the next sync reliable.
     /// </summary>
-    public void NameAgain(long sequence)
+    public void RenameAndRestore(long sequence)
     {
         disk.Rename(SegmentName.Of(sequence), SegmentName.Again(sequence));
         disk.Rename(SegmentName.Again(sequence), SegmentName.Of(sequence));

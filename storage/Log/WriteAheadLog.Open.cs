@@ -31,7 +31,7 @@ public sealed partial class WriteAheadLog
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.MayLackEnd;
 
         // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
-        if (!_hardStates.IsThere && !_options.IsForReading) throw LogErrors.CopyGone();
+        if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
@@ -39,7 +39,7 @@ public sealed partial class WriteAheadLog
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
         bool isOlder = _hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown;
         if (isOlder) (life, _hardStates.LifeToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.Life);
-        LogStanding standing = StandingOf(replay, life);
+        LogCompleteness standing = StandingOf(replay, life);
         _committed = copy is null ? 0 : CommittedIn(replay, life);
         try
         {
@@ -105,7 +105,7 @@ public sealed partial class WriteAheadLog
         replay.Run(needed);
         return replay;
 
-        LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.IsThere, Snapshot = snapshot };
+        LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.Exists, Snapshot = snapshot };
     }
 
     /// <summary>Creates a new log in a directory that has none.</summary>
@@ -114,7 +114,7 @@ public sealed partial class WriteAheadLog
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogErrors.Gone(_hardStates.Newest);
         if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogErrors.GoneWithCopy();
         _life = default(LogLife).Next(_options, isDamaged: false, hasFailed: false);
-        _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole, default);
+        _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole, default);
         _files.SyncDirectory();
         _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _life, IsRecycled: false, _options.Owner));
         _files.RemoveLeftovers(firstNeeded: 1);
@@ -162,11 +162,11 @@ public sealed partial class WriteAheadLog
     /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
     /// (Y5).
     /// </summary>
-    private LogStanding StandingOf(LogReplay replay, LogLife life)
+    private LogCompleteness StandingOf(LogReplay replay, LogLife life)
     {
-        if (life.Recovery == RecoveryReason.None) return life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole;
-        if (!LackedNothing(replay, orUnsynced: false) || replay.BehindGaps.IsEmpty) return LogStanding.Incomplete;
-        return life.AcknowledgesUnsynced ? LogStanding.MayBeFilledInMemory : LogStanding.MayBeFilled;
+        if (life.Recovery == RecoveryReason.None) return life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
+        if (!LackedNothing(replay, orUnsynced: false) || replay.BehindGaps.IsEmpty) return LogCompleteness.Incomplete;
+        return life.AcknowledgesUnsynced ? LogCompleteness.MayBeFilledInMemory : LogCompleteness.MayBeFilled;
     }
 
     /// <summary>Returns true if, according to both the log and the copy, nothing is missing except what corruption has destroyed.</summary>
@@ -176,25 +176,25 @@ public sealed partial class WriteAheadLog
     /// </param>
     private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Standing, replay.Life.Recovery) switch
     {
-        (LogStanding.Whole, RecoveryReason.None) => true,
+        (LogCompleteness.Whole, RecoveryReason.None) => true,
 
         // Either opening the log was interrupted between writing the copy and writing the log, or the gap has been filled.
-        (LogStanding.MayBeFilled, RecoveryReason.None) => true,
-        (LogStanding.MayBeFilled, RecoveryReason.Damaged) => true,
+        (LogCompleteness.MayBeFilled, RecoveryReason.None) => true,
+        (LogCompleteness.MayBeFilled, RecoveryReason.Damaged) => true,
 
         // A process's writes survive the process, but not a reboot. A boot ID never recurs, so an equal ID means that there was no reboot in between.
-        (LogStanding.WholeInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
-        (LogStanding.MayBeFilledInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
-        (LogStanding.MayBeFilledInMemory, RecoveryReason.Damaged) => IsInMemory(replay.Life, orUnsynced),
+        (LogCompleteness.WholeInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
+        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
+        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.Damaged) => IsInMemory(replay.Life, orUnsynced),
         _ => false,
     };
 
     private bool IsInMemory(LogLife life, bool orUnsynced) =>
         life.AcknowledgesUnsynced && (orUnsynced || (life.BootId == _options.BootId && !_lossNote.IsThere));
 
-    private static bool IsFillable(LogStanding standing) => standing is LogStanding.MayBeFilled or LogStanding.MayBeFilledInMemory;
+    private static bool IsFillable(LogCompleteness standing) => standing is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;
 
-    private void Resume(LogReplay replay, HardState hardState, LogStanding standing)
+    private void Resume(LogReplay replay, HardState hardState, LogCompleteness standing)
     {
         _hardState = replay.HardState;
         _isReachWithheld = true;
@@ -219,7 +219,7 @@ public sealed partial class WriteAheadLog
         Cut(file, end.Offset);
         // Whatever is reported from here on is relied on, so it has to be durable, regardless of what the previous process synced.
         SyncFound(file);
-        _files.NameAgain(end.Sequence);
+        _files.RenameAndRestore(end.Sequence);
         _files.RemoveLeftovers(replay.FirstNeeded);
         _files.SyncDirectory();
         _syncedThrough = end;

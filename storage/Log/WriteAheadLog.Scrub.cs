@@ -73,7 +73,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>Whether a segment is corrupted, or has to be dropped for a corrupted segment to be dropped.</summary>
-    private bool IsToLeave(SegmentSummary segment) => _damaged.Count > 0 && segment.Sequence <= _gaps.LastToLeave(_damaged.Max());
+    private bool IsToLeave(SegmentSummary segment) => _damaged.Count > 0 && segment.Sequence <= _gaps.LastToRemove(_damaged.Max());
 
     /// <summary>
     /// Returns the highest index that keeps a segment in the log. Superseded entries, whose indexes the log may never reach again, do not keep a corrupted
@@ -90,7 +90,7 @@ public sealed partial class WriteAheadLog
     {
         if (_damaged.Count == 0) return 0;
         OpenSegment open = Usable();
-        if (_gaps.LastToLeave(_damaged.Max()) >= open.Sequence) open = Rotate(open);
+        if (_gaps.LastToRemove(_damaged.Max()) >= open.Sequence) open = Rotate(open);
         long highest = 0;
         foreach (SegmentSummary segment in _closed)
         {

@@ -30,7 +30,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private readonly IDisk _disk;
     private readonly SegmentFiles _files;
     private readonly HardStateFile _hardStates;
-    private readonly LossNote _lossNote;
+    private readonly UnsyncedLossMarker _lossNote;
     private readonly RecordBuffer _buffer;
     private readonly List<SegmentSummary> _closed = [];
     private readonly WriteAheadLogOptions _options;
@@ -60,7 +60,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _disk = disk;
         _files = new SegmentFiles(disk, _options);
         _hardStates = new HardStateFile(disk, _options.Owner, _options.Life);
-        _lossNote = new LossNote(disk, _options.MachineNote);
+        _lossNote = new UnsyncedLossMarker(disk, _options.MachineNote);
         _scrub = new LogScrub(disk, _options);
     }
 
@@ -393,7 +393,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         if (_life.Recovery != RecoveryReason.None) return;
         try
         {
-            _hardStates.Write(_life.AcknowledgesUnsynced ? LogStanding.WholeInMemory : LogStanding.Whole);
+            _hardStates.Write(_life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole);
         }
         catch (DiskFullException)
         {
@@ -418,7 +418,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             _hardStates.Write(_hardStates.Written, _hardStates.Reach);
         }
 
-        _hardStates.Write(LogStanding.Incomplete);
+        _hardStates.Write(LogCompleteness.Incomplete);
         _hardStates.Sync();
 
         // The entries after the gap have been given up, and no longer keep any segment.

@@ -10,7 +10,7 @@ internal sealed class LostValues
     /// <summary>For a node that has lost more values than this, fetching the complete state is better.</summary>
     public const int ListedMax = 1 << 14;
 
-    private readonly AddressTable<Place> _lost = new(), _mended = new();
+    private readonly AddressTable<Place> _lost = new(), _repaired = new();
 
     /// <summary>One lost value and a description of its location, or null if no value is lost.</summary>
     public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.All.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
@@ -21,13 +21,13 @@ internal sealed class LostValues
     public int Count => _lost.Count;
 
     /// <summary>The size of the repaired values that came from peers. Those that came from memory are limited by the cache.</summary>
-    public long RepairedBytes => _mended.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
+    public long RepairedBytes => _repaired.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
 
     public void Add(in Row record, Page page, string damage) => _ = _lost.TryAdd(record.Address, new Place(record, page, damage));
 
     /// <summary>Keeps a copy of a value that is missing from its page, until the page is rewritten.</summary>
     public void AddRepaired(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
-        _ = _mended.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
+        _ = _repaired.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
 
@@ -46,13 +46,13 @@ internal sealed class LostValues
     }
 
     /// <returns>The repaired value, or null if there is none for this address.</returns>
-    public ReadOnlyMemory<byte>? FindRepaired(long address) => _mended.Find(address)?.Value;
+    public ReadOnlyMemory<byte>? FindRepaired(long address) => _repaired.Find(address)?.Value;
 
     /// <summary>Whether a page has a lost value, so that it cannot be rewritten.</summary>
     public bool HasLostIn(Page page) => HasIn(_lost, page);
 
     /// <summary>Whether a restart would find a value of a page lost, because it is lost or is repaired only in memory.</summary>
-    public bool LacksOnDisk(Page page) => HasIn(_lost, page) || HasIn(_mended, page);
+    public bool LacksOnDisk(Page page) => HasIn(_lost, page) || HasIn(_repaired, page);
 
     /// <summary>
     /// Forgets the versions that are dead or have moved. A reader of an older state may have hit the corruption after that happened. Call it only on the
@@ -60,9 +60,9 @@ internal sealed class LostValues
     /// </summary>
     public void KeepOnly(IReadOnlyList<Page> pages)
     {
-        if (_lost.Count + _mended.Count == 0) return;
+        if (_lost.Count + _repaired.Count == 0) return;
         HashSet<Page> present = [.. pages];
-        foreach (AddressTable<Place> table in new[] { _lost, _mended })
+        foreach (AddressTable<Place> table in new[] { _lost, _repaired })
         {
             foreach (Place place in table.All.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page))) table.Remove(place.Record.Address);
         }

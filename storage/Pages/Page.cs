@@ -45,7 +45,7 @@ internal sealed class Page(long number, int slots)
     public long OldestRevision { get; private set; } = long.MaxValue;
 
     /// <summary>Whether the file is corrupted, and has to be rewritten from what memory and checksums can recover.</summary>
-    public bool IsFlawed
+    public bool IsCorrupted
     {
         get => _isFlawed;
         set => _isFlawed = value;

@@ -18,7 +18,7 @@ internal static class PageContents
         try
         {
             summary = PageReader.ReadSummary(reads, page.Head, out bool isFlawed);
-            if (isFlawed) page.IsFlawed = true;
+            if (isFlawed) page.IsCorrupted = true;
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {

@@ -30,5 +30,5 @@ internal sealed record PageOptions
     public NodeFill Fill { get; init; } = NodeFill.Default;
 
     /// <summary>Returns the size of a new page in a store of the given size.</summary>
-    public long PageBytesBeside(long storeBytes) => Math.Clamp(storeBytes / 512, PageBytes, 8L * PageBytes);
+    public long PageBytesFor(long storeBytes) => Math.Clamp(storeBytes / 512, PageBytes, 8L * PageBytes);
 }

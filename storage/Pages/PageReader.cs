@@ -25,7 +25,7 @@ internal static class PageReader
         Span<byte> value = stored.AsSpan(PageWriter.ChecksumBytes);
         bool isRead = TryRead(reads, page.Number, page.OffsetOf(slot), stored);
         bool isSound = isRead && row.Facts.Digest(row.KeyBytes, value) == row.Digest;
-        if (!isSound) page.IsFlawed = true;
+        if (!isSound) page.IsCorrupted = true;
         if (!isSound && !(isRead && TryFlipBack(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
         return stored.AsMemory(PageWriter.ChecksumBytes);
     }
@@ -46,7 +46,7 @@ internal static class PageReader
     {
         byte[] summary = ReadSummary(reads, listed.Head, out bool isFlawed) ?? throw new StorageDamagedException(
             $"{PageName.Of(listed.Head.Number)} is missing, or is corrupted after offset {listed.Head.SummaryOffset}");
-        var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head, IsFlawed = isFlawed };
+        var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head, IsCorrupted = isFlawed };
         IEnumerable<Row> rows = Rows(summary, page.Number, page.Slots, slot => firstAddress + slot);
         foreach (Row row in rows) page.Add(row, listed.IsAlive((int)(row.Address - firstAddress)));
         return (page, rows.Where((_, slot) => listed.IsAlive(slot)));

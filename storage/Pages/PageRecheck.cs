@@ -79,7 +79,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     private IEnumerable<long> Condemn(FailedRead failed)
     {
         Page page = failed.Page;
-        page.IsFlawed = true;
+        page.IsCorrupted = true;
         if (failed.Record is null) _volume.Failed.Remove(failed);
         for (int slot = 0; slot < page.Slots && _volume.Lost.Count < LostValues.ListedMax; slot++)
         {
@@ -108,7 +108,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
         try
         {
             _ = PageReader.ReadSummary(files.Reads, failed.Page.Head, out bool isFlawed);
-            if (isFlawed) failed.Page.IsFlawed = true;
+            if (isFlawed) failed.Page.IsCorrupted = true;
             return false;
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
@@ -122,6 +122,6 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
     private void SaveIfWhole(Page page)
     {
-        if (page.IsFlawed && !_volume.HasLostIn(page)) _volume.WantsSave = true;
+        if (page.IsCorrupted && !_volume.HasLostIn(page)) _volume.WantsSave = true;
     }
 }

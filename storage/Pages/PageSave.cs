@@ -88,7 +88,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private void MarkMissing()
     {
         HashSet<string> names = volume.Pages.Count == 0 ? [] : [.. files.Disk.List()];
-        foreach (Page page in volume.Pages.Where(page => !names.Contains(PageName.Of(page.Number)))) page.IsFlawed = true;
+        foreach (Page page in volume.Pages.Where(page => !names.Contains(PageName.Of(page.Number)))) page.IsCorrupted = true;
     }
 
     private bool HasRoomFor(long bytes, long floor) => files.Disk.FreeBytes - floor >= bytes;
@@ -100,7 +100,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         // The space of cleaned pages is freed only by the checkpoint. So when disk space is short, all the cleaning of one save uses at most half of the space
         // that the checkpoint leaves.
         long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
-        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsCorrupted && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
         long bytes = victims.Sum(static page => page.LiveBytes);
         if (bytes == 0) return false;
         if (bytes > room || _movedBytes >= _movedBytesMax)

@@ -28,7 +28,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         }
 
         if (_page is not { } page) return ScrubStep.Nothing;
-        bool wasFlawed = page.IsFlawed, hasLost = false;
+        bool wasFlawed = page.IsCorrupted, hasLost = false;
         using var reads = new OneFile(files.Disk, dropsCache: _versions is null);
         long bytes = _versions is null ? page.Head.SummaryLength : 0;
         _versions ??= PageContents.Of(reads, page, () => store.Newest is var root && root.Values == volume ? root.Rows : SlabTable.Empty).GetEnumerator();
@@ -48,8 +48,8 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         }
         while (_versions is not null && bytes < bytesMax);
         if (reads.Failure is not null) _versions = null;
-        if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
-        string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is corrupted, and will be rewritten" : "";
+        if (page.IsCorrupted && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
+        string repaired = page.IsCorrupted && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is corrupted, and will be rewritten" : "";
 
         // The node learns of a lost value from the store, just as when a reader has encountered it.
         return new ScrubStep(bytes, EndsPass: false, repaired) { ReadFailure = reads.Failure };

@@ -57,7 +57,7 @@ internal sealed class PageVolume : IValueStore
     public long AdoptedEndAddress { get; private set; } = 1;
 
     /// <summary>The size of a new page.</summary>
-    public long PageBytes => _files.Options.PageBytesBeside(DiskBytes);
+    public long PageBytes => _files.Options.PageBytesFor(DiskBytes);
 
     public void OnAdded(long address, in NewRow row) => Notes.Keep(address, row);
 
@@ -221,7 +221,7 @@ internal sealed class PageVolume : IValueStore
     {
         Page page = PageOf(record.Address, out int slot);
         ReadOnlyMemory<byte> bytes = ReadFrom(_files.Reads, page, slot, record) ?? throw new StorageDamagedException(Lose(record, page));
-        if (page.IsFlawed && !HasLostIn(page)) WantsSave = true;
+        if (page.IsCorrupted && !HasLostIn(page)) WantsSave = true;
         Lost.Remove(record);
         return bytes;
     }

@@ -92,6 +92,6 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
         // The addresses of these rows have gaps, and a gap must not be added to a slab while it has readers.
         Engine.Keys.Rows.Seal();
         Engine.Keys.Rows.NextAddress = volume.AdoptedEndAddress;
-        volume.WantsSave = volume.Pages.Any(page => page.IsFlawed && !volume.HasLostIn(page));
+        volume.WantsSave = volume.Pages.Any(page => page.IsCorrupted && !volume.HasLostIn(page));
     }
 }

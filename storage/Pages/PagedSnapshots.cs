@@ -27,7 +27,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     private SnapshotId _saved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
-    private PagedIntake? _intake;
+    private SnapshotPageConverter? _intake;
 
     /// <summary>The snapshot whose conversion into pages last ran out of disk space, and the free space that it would have needed.</summary>
     private (SnapshotId Snapshot, long FreeBytes) _lacked;
@@ -193,18 +193,18 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     /// <exception cref="DiskFullException">
     /// The snapshot fits in neither way. This is detected before gigabytes are written, because the sender keeps retrying.
     /// </exception>
-    private PagedIntake? BeginIntakeIfShort(PagedStore paged, SnapshotRestore restore)
+    private SnapshotPageConverter? BeginIntakeIfShort(PagedStore paged, SnapshotRestore restore)
     {
         (long bytes, long free) = (_receiving.Bytes, files.Disk.FreeBytes);
-        if (!PrefersPages && !PagedIntake.IsNeeded(bytes, free, files.Options)) return null;
-        bool mayTake = PagedIntake.MayTake(snapshots.Part);
-        long needed = mayTake ? Math.Max(PagedIntake.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
+        if (!PrefersPages && !SnapshotPageConverter.IsNeeded(bytes, free, files.Options)) return null;
+        bool mayTake = SnapshotPageConverter.MayTake(snapshots.Part);
+        long needed = mayTake ? Math.Max(SnapshotPageConverter.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
         if (free < needed) throw new DiskFullException(
             $"Not enough disk space to unpack a snapshot of {bytes} bytes into page files: they need {needed} more bytes, and {free} are free.");
-        return mayTake ? new PagedIntake(files, paged, snapshots, _receiving, restore) : null;
+        return mayTake ? new SnapshotPageConverter(files, paged, snapshots, _receiving, restore) : null;
     }
 
-    private SnapshotCheck StepIntake(PagedIntake intake, SnapshotRestore restore)
+    private SnapshotCheck StepIntake(SnapshotPageConverter intake, SnapshotRestore restore)
     {
         SnapshotCheck check;
         try

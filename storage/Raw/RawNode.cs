@@ -93,16 +93,16 @@ public sealed class RawNode : IDisposable
         var random = new DeterministicRandom(seed);
         bool isOnlyVoter = options.Voters.Count == 1 && !options.IsJoining;
         bool hasOwnLog = options.LogStorage is not null;
-        if (hasOwnLog ? WriteAheadLog.IsIn(disk) : OwnLog.IsIn(disk))
+        if (hasOwnLog ? WriteAheadLog.IsIn(disk) : CustomLogGuard.IsIn(disk))
             throw new IOException($"This disk was previously used {(hasOwnLog ? "without" : "with")} RawNodeOptions.LogStorage, and that choice cannot be "
                 + "changed. Nothing has been changed on the disk. Start the node with its previous log storage.");
 
         ulong identity = random.NextUInt64();
         DirectoryLife life = DirectoryIdentity.Begin(
-            disk, new DirectoryOwner(options.ClusterId, id), WriteAheadLog.IsIn(disk) || OwnLog.IsIn(disk), () => identity, (uint)random.NextUInt64(), isOnlyVoter);
+            disk, new DirectoryOwner(options.ClusterId, id), WriteAheadLog.IsIn(disk) || CustomLogGuard.IsIn(disk), () => identity, (uint)random.NextUInt64(), isOnlyVoter);
         _snapshots = new SnapshotFiles(disk);
         _log = options.LogStorage is { } makeLog
-            ? new OwnLog(makeLog(life), disk)
+            ? new CustomLogGuard(makeLog(life), disk)
             : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         try
         {

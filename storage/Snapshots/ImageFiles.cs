@@ -71,14 +71,14 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
                 throw new ImageLostException(failure.Message, failure);
             }
 
-            return _reader.IsComplete ? false : throw new ImageLostException($"{name} is corrupted at offset {_reader.Sound}.");
+            return _reader.IsComplete ? false : throw new ImageLostException($"{name} is corrupted at offset {_reader.VerifiedBytes}.");
         }
 
         private static SnapshotReader ReadHeader(IDisk disk, string name)
         {
             using IDiskFile file = disk.Open(name);
             SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
-            return reader.Sound > 0 ? reader : throw new InvalidDataException($"The header of {name} is corrupted.");
+            return reader.VerifiedBytes > 0 ? reader : throw new InvalidDataException($"The header of {name} is corrupted.");
         }
     }
 

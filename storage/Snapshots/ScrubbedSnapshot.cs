@@ -13,7 +13,7 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
     public LogPosition Last => last;
 
     /// <summary>The offset before which all bytes have been verified.</summary>
-    public long Sound => _reader?.Sound ?? 0;
+    public long VerifiedBytes => _reader?.VerifiedBytes ?? 0;
 
     /// <summary>Whether the end of the snapshot has been read.</summary>
     public bool IsComplete => _reader is { IsComplete: true };
@@ -25,18 +25,18 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
     /// <exception cref="IOException">The file could not be read. See <see cref="ReadFailure"/>.</exception>
     public bool TryRead(long bytesMax, out long bytes)
     {
-        long from = Sound;
+        long from = VerifiedBytes;
         bytes = 0;
         try
         {
             _reader ??= SnapshotReader.Open(file);
             if (_reader.Last != last) return false;
-            while (!IsComplete && Sound - from < bytesMax)
+            while (!IsComplete && VerifiedBytes - from < bytesMax)
             {
                 if (!_reader.TryRead(out _, out _) && !IsComplete) return false;
             }
 
-            return !IsComplete || Sound == file.Length;
+            return !IsComplete || VerifiedBytes == file.Length;
         }
         catch (Exception error) when (ReadFailure.Is(error))
         {
@@ -44,7 +44,7 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
         }
         finally
         {
-            bytes = Sound - from;
+            bytes = VerifiedBytes - from;
         }
     }
 

@@ -15,18 +15,18 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     public SnapshotId Id => id;
 
     /// <summary>The offset before which all bytes have been verified.</summary>
-    public long Sound => _reader.Sound;
+    public long VerifiedBytes => _reader.VerifiedBytes;
 
     public SnapshotMark Mark => _reader.Mark;
 
-    public void GoOnFrom(SnapshotMark mark) => _reader.GoOnFrom(mark);
+    public void ResumeFrom(SnapshotMark mark) => _reader.ResumeFrom(mark);
 
     /// <returns>The number of bytes read, or -1 if they or any bytes before them are corrupted.</returns>
     public int Read(long offset, Span<byte> bytes)
     {
         try
         {
-            if (offset == 0 && _reader.Sound > SnapshotFormat.HeaderBytes) _reader.Rewind();
+            if (offset == 0 && _reader.VerifiedBytes > SnapshotFormat.HeaderBytes) _reader.Rewind();
             int count = file.Read(offset, bytes);
             return TryCheckBefore(offset + count) ? count : -1;
         }
@@ -41,12 +41,12 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
     {
         try
         {
-            while (_reader.Sound < end && _reader.TryRead(out _, out _))
+            while (_reader.VerifiedBytes < end && _reader.TryRead(out _, out _))
             {
                 // Only the verified length is needed, not the content.
             }
 
-            return _reader.Sound >= end;
+            return _reader.VerifiedBytes >= end;
         }
         catch (Exception error) when (ReadFailure.Is(error))
         {

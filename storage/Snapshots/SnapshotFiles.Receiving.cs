@@ -142,11 +142,11 @@ public sealed partial class SnapshotFiles
     {
         isIt = false;
         SnapshotReader reader = _check ??= SnapshotReader.Open(part);
-        long portionEnd = reader.Sound + PortionBytes;
+        long portionEnd = reader.VerifiedBytes + PortionBytes;
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece))
         {
             restore.Read(section, piece);
-            if (reader.Sound >= portionEnd) return false;
+            if (reader.VerifiedBytes >= portionEnd) return false;
         }
 
         isIt = reader.Is(_partId);
@@ -175,7 +175,7 @@ public sealed partial class SnapshotFiles
             // Only the verified length is needed, not the content.
         }
 
-        return reader.Sound;
+        return reader.VerifiedBytes;
     }
 
     /// <summary>

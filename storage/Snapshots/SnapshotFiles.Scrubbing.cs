@@ -48,7 +48,7 @@ public sealed partial class SnapshotFiles
         if (isSound) return new ScrubStep(bytes, EndsPass: false);
         SnapshotId id = Identify(snapshot.Last);
         bool isNewest = IsNewest(snapshot.Last);
-        StorageDamagedException found = Isolate(snapshot.Last, snapshot.Sound);
+        StorageDamagedException found = Isolate(snapshot.Last, snapshot.VerifiedBytes);
         return new ScrubStep(bytes, EndsPass: false, Damage: found.Message, DamagedSnapshot: isNewest ? id : default);
     }
 

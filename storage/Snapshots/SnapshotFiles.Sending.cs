@@ -28,13 +28,13 @@ public sealed partial class SnapshotFiles
             if (!_disk.Exists(name)) return 0;
             if (Identify(snapshot.Last) != snapshot) return IsOther(snapshot.Last) ? 0 : throw Isolate(snapshot.Last, 0);
             _sent = new SentSnapshot(_disk.Open(name), snapshot);
-            if (_marks.Remove(snapshot.Last, out SnapshotMark mark)) _sent.GoOnFrom(mark);
+            if (_marks.Remove(snapshot.Last, out SnapshotMark mark)) _sent.ResumeFrom(mark);
         }
 
-        if (offset - _sent.Sound > PortionBytes)
-            return _sent.TryCheckBefore(_sent.Sound + PortionBytes) ? ISnapshotStorage.ReadGoesOn : throw Isolate(snapshot.Last, _sent.Sound);
+        if (offset - _sent.VerifiedBytes > PortionBytes)
+            return _sent.TryCheckBefore(_sent.VerifiedBytes + PortionBytes) ? ISnapshotStorage.ReadGoesOn : throw Isolate(snapshot.Last, _sent.VerifiedBytes);
         int count = _sent.Read(offset, bytes);
-        return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
+        return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.VerifiedBytes);
     }
 
     /// <summary>

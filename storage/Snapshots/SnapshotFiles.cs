@@ -128,7 +128,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
         restore.BackupLevel = reader.Level;
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece)) Read(reader, section, piece, restore, snapshot.Last);
-        if (!reader.IsComplete || reader.Last != snapshot.Last) throw LogErrors.Snapshot(name, reader.Sound, snapshot.Last.Index);
+        if (!reader.IsComplete || reader.Last != snapshot.Last) throw LogErrors.Snapshot(name, reader.VerifiedBytes, snapshot.Last.Index);
         if (reader.Repairs.Count > 0)
         {
             foreach ((long offset, byte value) in reader.Repairs) file.Write(offset, [value]);
@@ -136,7 +136,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
             Repairs += reader.Repairs.Count;
         }
 
-        return new SnapshotId(reader.Last, reader.Sound, reader.Checksum);
+        return new SnapshotId(reader.Last, reader.VerifiedBytes, reader.Checksum);
     }
 
     /// <summary>
@@ -152,10 +152,10 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         }
         catch (InvalidDataException) when (reader.NeedsDigest)
         {
-            throw LogErrors.Snapshot(SnapshotName.Of(last), reader.Sound, last.Index);
+            throw LogErrors.Snapshot(SnapshotName.Of(last), reader.VerifiedBytes, last.Index);
         }
 
-        if (isProof && restore.StateDigest == 0) throw LogErrors.Snapshot(SnapshotName.Of(last), reader.Sound, last.Index);
+        if (isProof && restore.StateDigest == 0) throw LogErrors.Snapshot(SnapshotName.Of(last), reader.VerifiedBytes, last.Index);
     }
 
     /// <inheritdoc/>

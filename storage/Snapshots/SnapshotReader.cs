@@ -38,7 +38,7 @@ internal sealed class SnapshotReader
     public bool NeedsDigest { get; private set; }
 
     /// <summary>The offset before which all bytes have been verified.</summary>
-    public long Sound { get; private set; }
+    public long VerifiedBytes { get; private set; }
 
     /// <summary>The checksum of the last chunk that was read. Checksums are chained, so it covers everything read so far.</summary>
     public uint Checksum { get; private set; }
@@ -46,7 +46,7 @@ internal sealed class SnapshotReader
     /// <summary>Whether the end of the snapshot has been read.</summary>
     public bool IsComplete { get; private set; }
 
-    public SnapshotMark Mark => new(Sound, Checksum, Chunks, IsComplete);
+    public SnapshotMark Mark => new(VerifiedBytes, Checksum, Chunks, IsComplete);
 
     private long Chunks { get; set; }
 
@@ -63,7 +63,7 @@ internal sealed class SnapshotReader
     }
 
     /// <summary>Returns true if the reader has read exactly this snapshot, to its end.</summary>
-    public bool Is(SnapshotId snapshot) => IsComplete && Last == snapshot.Last && Checksum == snapshot.Checksum && Sound == snapshot.Bytes;
+    public bool Is(SnapshotId snapshot) => IsComplete && Last == snapshot.Last && Checksum == snapshot.Checksum && VerifiedBytes == snapshot.Bytes;
 
     /// <summary>Continues with another handle to the same file.</summary>
     internal void Reopen(IDiskFile file) => _file = file;
@@ -75,20 +75,20 @@ internal sealed class SnapshotReader
         // Read before resetting the state, so that a failed read does not make the header look corrupted.
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         int count = _file.Read(0, header);
-        (Last, Sound, Checksum, IsComplete, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
+        (Last, VerifiedBytes, Checksum, IsComplete, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
         _repairs.Clear();
         int flipped = -1;
         if (!SnapshotFormat.TryReadHeader(header[..count], out LogPosition last, out uint checksum)
             && !(_mayRepair && SnapshotRepair.TryRepairHeader(header[..count], out last, out checksum, out flipped))) return;
-        (Last, Sound, Checksum) = (last, SnapshotFormat.HeaderBytes, checksum);
+        (Last, VerifiedBytes, Checksum) = (last, SnapshotFormat.HeaderBytes, checksum);
         Level = SnapshotFormat.LevelIn(header);
         if (flipped >= 0) _repairs.Add((flipped, header[flipped]));
     }
 
     /// <summary>Continues from where another reader of the same file stopped, unless the header has since become corrupted.</summary>
-    public void GoOnFrom(SnapshotMark mark)
+    public void ResumeFrom(SnapshotMark mark)
     {
-        if (Sound > 0) (Sound, Checksum, Chunks, IsComplete) = mark;
+        if (VerifiedBytes > 0) (VerifiedBytes, Checksum, Chunks, IsComplete) = mark;
     }
 
     /// <summary>Reads the next chunk, unless it is the end marker.</summary>
@@ -99,7 +99,7 @@ internal sealed class SnapshotReader
     {
         section = default;
         payload = default;
-        if (Sound == 0 || IsComplete || !TryReadChunk(out int length)) return false;
+        if (VerifiedBytes == 0 || IsComplete || !TryReadChunk(out int length)) return false;
         ReadOnlySpan<byte> chunk = _chunk.AsSpan(0, length);
         section = SnapshotFormat.SectionOf(chunk);
         payload = chunk[SnapshotFormat.ChunkHeaderBytes..];
@@ -110,7 +110,7 @@ internal sealed class SnapshotReader
             IsComplete = true;
         }
 
-        Sound += length;
+        VerifiedBytes += length;
         Checksum = SnapshotFormat.ChecksumIn(chunk);
         Chunks++;
         return !IsComplete;
@@ -119,7 +119,7 @@ internal sealed class SnapshotReader
     private bool TryReadChunk(out int length)
     {
         length = 0;
-        if (_file.Read(Sound, _chunk.AsSpan(0, SnapshotFormat.ChunkHeaderBytes)) < SnapshotFormat.ChunkHeaderBytes) return false;
+        if (_file.Read(VerifiedBytes, _chunk.AsSpan(0, SnapshotFormat.ChunkHeaderBytes)) < SnapshotFormat.ChunkHeaderBytes) return false;
         int stated = SnapshotFormat.LengthOf(_chunk);
         if (TryReadChunk(stated, out length))
         {
@@ -143,10 +143,10 @@ internal sealed class SnapshotReader
     private bool TryReadChunk(int payload, out int length)
     {
         length = 0;
-        if (payload is < 0 or > SnapshotFormat.ChunkBytesMax || Sound + SnapshotFormat.ChunkHeaderBytes + payload > _length) return false;
+        if (payload is < 0 or > SnapshotFormat.ChunkBytesMax || VerifiedBytes + SnapshotFormat.ChunkHeaderBytes + payload > _length) return false;
         length = SnapshotFormat.ChunkHeaderBytes + payload;
         if (length > _chunk.Length) Array.Resize(ref _chunk, Math.Max(length, _chunk.Length * 2));
-        return _file.Read(Sound, _chunk.AsSpan(0, length)) == length;
+        return _file.Read(VerifiedBytes, _chunk.AsSpan(0, length)) == length;
     }
 
     /// <summary>
@@ -163,7 +163,7 @@ internal sealed class SnapshotReader
         // An application's state machine need not keep a digest that would show a wrong repair.
         if (isLong && MachineName.Of(_chunk.AsSpan(SnapshotFormat.ChunkHeaderBytes)) is not null) return false;
         NeedsDigest |= isLong;
-        _repairs.Add((Sound + at, _chunk[at]));
+        _repairs.Add((VerifiedBytes + at, _chunk[at]));
         return true;
     }
 }

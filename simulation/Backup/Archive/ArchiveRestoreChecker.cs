@@ -155,7 +155,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         var finder = new PointFinder(archive.Files, catalog);
 
         // A leader that missed the start of a new history continues the previous one, which a restore cannot distinguish from a copy of the cluster.
-        bool mayAsk = world.WallClocks.WrongCount > 0 || world.HasClockFault || HistoryOverlap.In(catalog) is not null;
+        bool mayAsk = world.WallClocks.WrongCount > 0 || world.HasClockFault || LineageOverlap.In(catalog) is not null;
         FoundPoint? found = mayAsk ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
         if (found is { } point && (point.Index != world.States.LastIndex || !world.States.Contains(point.Span.Last.Position)))
             throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");

@@ -44,7 +44,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         // A failed sync may have undone the rename of a snapshot that was set aside. That snapshot was already corrupted.
         foreach (SurvivingFile newest in snapshots.Where(file => CheckpointFile.IndexOf(file.Name) >= certain && !CheckpointFile.IsSetAside(file.Inode.Name)))
         {
-            if (!newest.Inode.IsOnPlatter()) throw Lost($"with a part of {newest.Name}");
+            if (!newest.Inode.IsDurable()) throw Lost($"with a part of {newest.Name}");
             JudgePages(newest, files);
         }
     }
@@ -72,7 +72,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         {
             IEnumerable<SurvivingFile> left = byName[page.File];
             if (!left.Any(file => file.IsNameCertain)) throw Lost($"with {snapshot.Name}, and without its {page.File}");
-            if (left.Any(file => !file.Inode.IsOnPlatter() || file.Inode.Length < page.Bytes)) throw Lost($"with {snapshot.Name}, and with a part of its {page.File}");
+            if (left.Any(file => !file.Inode.IsDurable() || file.Inode.Length < page.Bytes)) throw Lost($"with {snapshot.Name}, and with a part of its {page.File}");
         }
     }
 

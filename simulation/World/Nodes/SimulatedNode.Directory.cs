@@ -114,7 +114,7 @@ internal sealed partial class SimulatedNode
         }
 
         _left[Identity] = Disk.OperationCount;
-        Disk.Become(directory.Disk);
+        Disk.ReplaceWith(directory.Disk);
         Durability?.Disk = directory.MachineDisk?.Copy() ?? new();
         Faults.Sectors.Clear();
         _truth = directory.Truth;

@@ -150,7 +150,7 @@ internal sealed partial class SimulatedNode
         bool isGone = harm == PastHarm.Copy || (bytes == 0 && harm == PastHarm.Log && Segments().Length == 1);
         _truth = _truth with { Harm = _truth.Harm | harm | (isGone ? PastHarm.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
-        else Disk.CutShort(file, Math.Max(0, end - bytes));
+        else Disk.Truncate(file, Math.Max(0, end - bytes));
     }
 
     private static bool HasLogToInspect(SimulatedDisk disk) =>

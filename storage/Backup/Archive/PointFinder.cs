@@ -74,7 +74,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 
     private void RejectOverlap(FoundPoint found)
     {
-        if (HistoryOverlap.In(catalog) is not { } overlap) return;
+        if (LineageOverlap.In(catalog) is not { } overlap) return;
 
         // The first file that reaches the point is no older than the point.
         if (found.Span.Fulls.Concat(found.Span.Runs).Where(file => file.Last.Index >= found.Index).Min(static file => file.Last.DateMs) < overlap.SinceMs) return;

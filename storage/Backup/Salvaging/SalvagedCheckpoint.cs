@@ -32,9 +32,9 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
 
         // Only the state's digest can confirm the repair of a long chunk, and a state that lacks some keys has a different digest.
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && !reader.NeedsDigest) Read(section, piece);
-        if (!reader.IsComplete || reader.Last != last) throw LogErrors.Snapshot(name, reader.Sound, last.Index);
+        if (!reader.IsComplete || reader.Last != last) throw LogErrors.Snapshot(name, reader.VerifiedBytes, last.Index);
         _keys?.Complete();
-        return new SnapshotId(last, reader.Sound, reader.Checksum);
+        return new SnapshotId(last, reader.VerifiedBytes, reader.Checksum);
     }
 
     private void Read(SnapshotSection section, ReadOnlySpan<byte> piece)

@@ -11,7 +11,7 @@ internal static class NodeFiles
 
     /// <summary>Whether a node or a restore of any release creates a file with this name.</summary>
     public static bool Includes(string name) =>
-        name is "identity" or "identity.new" or "identity.again" or "identity.own-log" or "identity.own-log-used" or "log-was-taken-away" or LossNote.Name
+        name is "identity" or "identity.new" or "identity.again" or "identity.own-log" or "identity.own-log-used" or "log-was-taken-away" or UnsyncedLossMarker.Name
         || IsRestoreLeftover(name) || IsNumbered(name, "wal-") || IsNumbered(name, "snapshot-") || Pages.PageName.IsScratch(name)
         || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal)
         || name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal);

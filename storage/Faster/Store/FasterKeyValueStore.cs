@@ -27,7 +27,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly OpenViews _views = new();
     private readonly ReleasedValues _released;
-    private readonly Housekeeper _housekeeper;
+    private readonly CompactionThread _housekeeper;
     private StoreEngine _engine;
     private ValueVolume _volume;
     private Action? _onChanged;
@@ -45,7 +45,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _options = options ?? new FasterKeyValueOptions();
         _options.Check();
         _disk = new RealDisk(directory);
-        _housekeeper = new Housekeeper();
+        _housekeeper = new CompactionThread();
         try
         {
             DeleteFiles(_disk);

@@ -15,7 +15,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
 /// Stores the long values of one state in their own FasterKV, keyed by address. Disposing of the volume also deletes its files. One thread puts and removes
-/// values. Any thread may read, and each read uses a session exclusively. The <see cref="Housekeeper"/> rewrites the files when most of their bytes have been
+/// values. Any thread may read, and each read uses a session exclusively. The <see cref="CompactionThread"/> rewrites the files when most of their bytes have been
 /// removed.
 /// </summary>
 /// <remarks>
@@ -39,9 +39,9 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private readonly FasterKV<ValueKey, SpanByte> _store;
     private readonly ValueSession _writer;
     private readonly ConcurrentBag<ValueSession> _readers = [];
-    private readonly ReadsUnderWay _reads = new();
+    private readonly ActiveReads _reads = new();
     private readonly int _partBytesMax;
-    private readonly Housekeeper _housekeeper;
+    private readonly CompactionThread _housekeeper;
     private readonly CompactionPace _pace;
     private byte[] _buffer = new byte[4 << 10];
     private List<StoredValue>? _released;
@@ -56,7 +56,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <param name="prefix">The prefix of the file names, which no other file may have.</param>
     /// <param name="options">The options, which must have been validated.</param>
     /// <param name="housekeeper">The background thread, which the caller still owns.</param>
-    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, Housekeeper housekeeper)
+    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, CompactionThread housekeeper)
     {
         _housekeeper = housekeeper;
         _pace = new CompactionPace(options.GarbageBytes / 2);

@@ -21,7 +21,7 @@ internal static class SegmentName
     /// <summary>Returns the name of a dropped segment that is waiting to be reused.</summary>
     public static string Old(long sequence) => Name(sequence, OldSuffix);
 
-    /// <summary>Returns the temporary name that a segment has during <see cref="SegmentFiles.NameAgain"/>.</summary>
+    /// <summary>Returns the temporary name that a segment has during <see cref="SegmentFiles.RenameAndRestore"/>.</summary>
     public static string Again(long sequence) => Name(sequence, AgainSuffix);
 
     public static bool TryParse(string name, out long sequence) => TryParse(name, LogSuffix, out sequence);

@@ -279,7 +279,7 @@ internal sealed partial class LogReplay
 
     private void ReportLost(long sequence, long offset, string witness)
     {
-        _entries.Doubt();
+        _entries.OnUnreadableRegion();
         IsDamaged = true;
         WasDamaged = true;
         _isBehindDamage = true;
@@ -309,7 +309,7 @@ internal sealed partial class LogReplay
     /// <summary>Drops the entries that the snapshot covers if there is a gap among them, so that they do not count as missing.</summary>
     private void Cover()
     {
-        if (!_entries.GoesOnFrom(Snapshot, _extent.First)) return;
+        if (!_entries.ContinuesFrom(Snapshot, _extent.First)) return;
         CoveredBefore = Snapshot.Index + 1;
         _entries.Drop(CoveredBefore);
         _extent.Drop(CoveredBefore);

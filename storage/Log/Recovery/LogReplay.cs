@@ -28,7 +28,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     private bool _isStartKnown;
 
     /// <summary>Surviving entries, in order of index, without gaps.</summary>
-    public ReadOnlySpan<Entry> Entries => _entries.Sound(_extent.First);
+    public ReadOnlySpan<Entry> Entries => _entries.BeforeFirstGap(_extent.First);
 
     /// <summary>Segments read, in order.</summary>
     public IReadOnlyList<SegmentSummary> Segments => _segments;

@@ -81,7 +81,7 @@ internal sealed class SparseLog
     }
 
     /// <summary>Records an unreadable region, which may have changed any earlier entry.</summary>
-    public void Doubt()
+    public void OnUnreadableRegion()
     {
         Settle();
         DoubtAll();
@@ -125,7 +125,7 @@ internal sealed class SparseLog
     /// </summary>
     /// <param name="snapshot">Where the snapshot ends.</param>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public bool GoesOnFrom(LogPosition snapshot, long first)
+    public bool ContinuesFrom(LogPosition snapshot, long first)
     {
         Settle();
         int at = Find(snapshot.Index);
@@ -167,7 +167,7 @@ internal sealed class SparseLog
 
     /// <summary>Entries up to the first gap.</summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public ReadOnlySpan<Entry> Sound(long first)
+    public ReadOnlySpan<Entry> BeforeFirstGap(long first)
     {
         Settle();
         return CollectionsMarshal.AsSpan(_entries)[..CountSound(first)];

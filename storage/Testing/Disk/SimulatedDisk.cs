@@ -244,7 +244,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     }
 
     /// <summary>Truncates a file both on the disk and in the cache. The remaining content counts as synced.</summary>
-    internal void CutShort(string file, long length)
+    internal void Truncate(string file, long length)
     {
         SimulatedInode inode = Find(file);
         inode.SetLength(Math.Min(length, inode.Length));
@@ -270,7 +270,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     }
 
     /// <summary>Replaces this disk's content with the visible content of another disk, all of it synced. Open handles become invalid.</summary>
-    internal void Become(SimulatedDisk other)
+    internal void ReplaceWith(SimulatedDisk other)
     {
         _directory = other._directory.Copy();
         DeterministicRandom random = DeterministicRandom.For(0, 0);

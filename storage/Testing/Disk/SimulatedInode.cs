@@ -48,7 +48,7 @@ internal sealed class SimulatedInode(string name)
     /// Returns true if the durable content equals the visible content. Durable corruption whose repair is not synced yet is ignored, because losing that repair
     /// loses no data that was on the disk.
     /// </summary>
-    public bool IsOnPlatter()
+    public bool IsDurable()
     {
         if (!HasUnsynced) return true;
         if (_durableLength != Length) return false;

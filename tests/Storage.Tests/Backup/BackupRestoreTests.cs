@@ -45,7 +45,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     }
 
     [Theory]
-    [InlineData(SnapshotSection.Omitted, BackupRestore.OfWitness)]
+    [InlineData(SnapshotSection.Omitted, BackupRestore.WitnessMessage)]
     [InlineData((SnapshotSection)77, "The snapshot contains a section of kind 77")]
     public void A_sound_backup_of_no_use_is_refused_with_its_reason_and_leaves_nothing(SnapshotSection section, string words) =>
         AssertRefused(Encode(At(10), [(section, [])], out SnapshotId id), id, words);

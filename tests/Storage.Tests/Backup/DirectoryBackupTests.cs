@@ -64,7 +64,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     public void Nothing_is_saved_of_a_witness_or_of_a_directory_without_entries()
     {
         PersistBatch omitted = LogHarness.Batch(new Entry(At(1), EntryKind.Omitted, default));
-        Assert.Equal(BackupRestore.OfWitness, Assert.Throws<IOException>(() => BackUp(omitted)).Message);
+        Assert.Equal(BackupRestore.WitnessMessage, Assert.Throws<IOException>(() => BackUp(omitted)).Message);
         Assert.StartsWith(
             "The data directory has no log entries", Assert.Throws<IOException>(() => BackUp(LogHarness.Batch())).Message, StringComparison.Ordinal);
         Assert.Empty(_backup);

@@ -23,7 +23,7 @@ public class HardStateFileTests
             for (int term = 1; term <= 6; term++)
             {
                 before = disk.Exists(HardStateFile.Name) ? disk.Peek(HardStateFile.Name) : before;
-                if (term == 1) copy.Open(new HardState(term, NodeId.None), LogStanding.Whole, default);
+                if (term == 1) copy.Open(new HardState(term, NodeId.None), LogCompleteness.Whole, default);
                 else copy.Write(new HardState(term, NodeId.None), default);
                 copy.Sync();
             }
@@ -50,7 +50,7 @@ public class HardStateFileTests
     {
         var disk = new SimulatedDisk();
         using var copy = new HardStateFile(disk);
-        copy.Open(new HardState(2, new NodeId(1)), LogStanding.Whole, default);
+        copy.Open(new HardState(2, new NodeId(1)), LogCompleteness.Whole, default);
         copy.Write(new HardState(3, new NodeId(1)), default);
         copy.Sync();
         disk.Poke(HardStateFile.Name, (1 - from) * PlaceBytes, disk.Peek(HardStateFile.Name).AsSpan(from * PlaceBytes, PlaceBytes));
@@ -97,9 +97,9 @@ public class HardStateFileTests
     {
         var disk = new SimulatedDisk();
         var own = new HardState(2, new NodeId(1));
-        using (var copy = new HardStateFile(disk, new NodeIdentity(1))) copy.Open(own, LogStanding.Whole, default);
+        using (var copy = new HardStateFile(disk, new NodeIdentity(1))) copy.Open(own, LogCompleteness.Whole, default);
         byte[] before = disk.Peek(HardStateFile.Name);
-        using (var other = new HardStateFile(disk, new NodeIdentity(2))) other.Open(new HardState(3, new NodeId(2)), LogStanding.Whole, default);
+        using (var other = new HardStateFile(disk, new NodeIdentity(2))) other.Open(new HardState(3, new NodeId(2)), LogCompleteness.Whole, default);
         Misplace(disk, before);
         using var again = new HardStateFile(disk, new NodeIdentity(1));
         Assert.Null(again.Read());
@@ -115,17 +115,17 @@ public class HardStateFileTests
     {
         var vote = new HardState(5, new NodeId(2));
         var disk = new SimulatedDisk(new NthFault(DiskOperationKind.Sync, 1, new DiskFault(DiskFaultKind.IoError)));
-        using (var copy = new HardStateFile(disk)) Assert.Throws<IOException>(() => copy.Open(vote, LogStanding.Whole, default));
+        using (var copy = new HardStateFile(disk)) Assert.Throws<IOException>(() => copy.Open(vote, LogCompleteness.Whole, default));
         disk.Faults = new NthFault(DiskOperationKind.Write, 2, new DiskFault(DiskFaultKind.Full, KeptBytes: PlaceBytes / 3));
-        using (var copy = new HardStateFile(disk)) Assert.Throws<DiskFullException>(() => copy.Open(vote, LogStanding.Whole, default));
+        using (var copy = new HardStateFile(disk)) Assert.Throws<DiskFullException>(() => copy.Open(vote, LogCompleteness.Whole, default));
         disk.Faults = null;
-        using (var copy = new HardStateFile(disk)) copy.Open(vote, LogStanding.Whole, default);
+        using (var copy = new HardStateFile(disk)) copy.Open(vote, LogCompleteness.Whole, default);
         disk.SyncDirectory();
         var random = new DeterministicRandom(1);
         disk.PowerLoss(ref random, PowerLossPolicy.LoseEverything);
         using var last = new HardStateFile(disk);
         Assert.Equal(vote, last.Read());
-        Assert.True(last.IsThere);
+        Assert.True(last.Exists);
     }
 
     /// <summary>Seed 81377: two places of one disk at once, each of which alone would have been told by the other.</summary>

@@ -45,7 +45,7 @@ public sealed class LastCopyTests
         await PagedCluster.KillAllAsync(cluster);
 
         // A test cannot cut the power, and the note of a failed sync tells a start the same.
-        for (int node = 1; node <= 3; node++) await File.WriteAllBytesAsync(Path.Combine(cluster.DataOf(node), LossNote.Name), []);
+        for (int node = 1; node <= 3; node++) await File.WriteAllBytesAsync(Path.Combine(cluster.DataOf(node), UnsyncedLossMarker.Name), []);
         cluster.Start(1);
         cluster.Start(2);
         await cluster[1].UntilSaidAsync("majority of the voters have lost");

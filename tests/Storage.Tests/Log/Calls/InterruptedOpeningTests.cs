@@ -23,7 +23,7 @@ public sealed class InterruptedOpeningTests
     private static readonly Dictionary<string, Action<LogBench>> Findings = new()
     {
         ["end zeroed"] = bench => bench.Disk.Poke(First, Harm.Find(bench.Disk, 59).Offset, new byte[2 * 88]),
-        ["end cut off"] = bench => bench.Disk.CutShort(First, Harm.Find(bench.Disk, 58).Offset),
+        ["end cut off"] = bench => bench.Disk.Truncate(First, Harm.Find(bench.Disk, 58).Offset),
         ["gap"] = bench => Harm.Garble(bench.Disk, 30),
         ["first place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 0),
         ["second place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 1),
@@ -80,7 +80,7 @@ public sealed class InterruptedOpeningTests
         if (isSegmentFull)
         {
             bench.Options = bench.Options with { SegmentBytes = LogHarness.Tiny.SegmentBytes };
-            bench.Disk.CutShort(First, LogInspection.Read(bench.Disk).End.Offset);
+            bench.Disk.Truncate(First, LogInspection.Read(bench.Disk).End.Offset);
         }
 
         Findings[finding](bench);

@@ -75,7 +75,7 @@ internal sealed class LogBench : IDisposable
     }
 
     /// <summary>The process ends, and the copy says something else.</summary>
-    public void ChangeCopy(HardState? vote = null, LogStanding? standing = null, long? committed = null)
+    public void ChangeCopy(HardState? vote = null, LogCompleteness? standing = null, long? committed = null)
     {
         _log?.Dispose();
         using var copy = new HardStateFile(Disk);

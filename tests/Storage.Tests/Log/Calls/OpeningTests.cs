@@ -32,7 +32,7 @@ public sealed class OpeningTests : IDisposable
 
     [Theory]
     [InlineData(Leftover)]
-    [InlineData(LossNote.Name)]
+    [InlineData(UnsyncedLossMarker.Name)]
     public void A_first_opening_removes_durably_what_is_left_of_an_earlier_log(string name)
     {
         Disk.Create(name).Dispose();
@@ -47,7 +47,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(0, 600)]
     public void A_copy_that_knows_of_a_term_or_of_a_record_is_refused_without_a_segment(long term, long reach)
     {
-        using (var copy = new HardStateFile(Disk)) copy.Open(new HardState(term, default), LogStanding.Whole, reach == 0 ? default : new LogAddress(1, reach));
+        using (var copy = new HardStateFile(Disk)) copy.Open(new HardState(term, default), LogCompleteness.Whole, reach == 0 ? default : new LogAddress(1, reach));
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 
@@ -124,7 +124,7 @@ public sealed class OpeningTests : IDisposable
     {
         var header = new SegmentHeader(2, 1, default, 0, 600, new LogLife(0, RecoveryReason.Damaged), IsRecycled: false, default);
         new SegmentFiles(Disk, LogHarness.Tiny).Create(header).Dispose();
-        _bench.ChangeCopy(standing: LogStanding.Incomplete);
+        _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
         Assert.False(_bench.Open().IsNew);
     }
 
@@ -191,7 +191,7 @@ public sealed class OpeningTests : IDisposable
         _bench.Open();
         _bench.Commit(LogBench.Entry(1, payloadBytes: 3400));
         _bench.ChangeCopy(vote);
-        Disk.CutShort(First, 4096);
+        Disk.Truncate(First, 4096);
         Disk.Faults = new DiskJournal(Disk, _ =>
         {
             Assert.Equal(vote, _bench.Copy().Newest);
@@ -292,7 +292,7 @@ public sealed class OpeningTests : IDisposable
     public void Damage_that_took_nothing_needed_is_closed_by_the_opening_that_finds_it()
     {
         using var segments = new ScriptedSegments("1:1 term=1! 1:2 term=1 @");
-        using (var copy = new HardStateFile(segments.Disk)) copy.Open(new HardState(1, default), LogStanding.Whole, segments.End);
+        using (var copy = new HardStateFile(segments.Disk)) copy.Open(new HardState(1, default), LogCompleteness.Whole, segments.End);
         Assert.True(segments.Replay().IsDamaged);
         LogRecovery found = Harm.Reopen(segments.Disk, out _);
         Assert.Equal((2, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));

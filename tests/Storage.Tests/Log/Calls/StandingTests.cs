@@ -22,7 +22,7 @@ public sealed class StandingTests : IDisposable
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
         Assert.Equal(standing, Durable());
-        _bench.ChangeCopy(standing: LogStanding.Unknown);
+        _bench.ChangeCopy(standing: LogCompleteness.Unknown);
         _bench.Open();
         Assert.Equal(standing, Durable());
     }
@@ -42,7 +42,7 @@ public sealed class StandingTests : IDisposable
     public void Peers_may_fill_a_gap_only_where_nothing_else_can_be_missing(long boot, string before, long nextBoot, bool hasFailed, string after)
     {
         Damage(boot, before);
-        if (hasFailed) new LossNote(_bench.Disk, null).Write();
+        if (hasFailed) new UnsyncedLossMarker(_bench.Disk, null).Write();
         _bench.Options = LogBench.MemoryFirst(nextBoot);
         bool isFillable = after != "Incomplete";
         Assert.Equal((isFillable, after), (_bench.Open().MayBeFilled, Durable()));
@@ -78,7 +78,7 @@ public sealed class StandingTests : IDisposable
     public void A_recovering_log_writes_down_that_a_snapshot_has_come_to_cover_its_gap()
     {
         _bench.BeginWithGap(10, lost: 3);
-        _bench.ChangeCopy(standing: LogStanding.Incomplete);
+        _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
         Assert.Equal(6, _bench.Open(snapshot: 5).DroppedBefore);
         Assert.Equal(6, _bench.Open().DroppedBefore);
     }
@@ -119,7 +119,7 @@ public sealed class StandingTests : IDisposable
         Assert.Equal(("Incomplete", 0), (Durable(), _bench.Copy(isDurable: true).Committed));
         _bench.Log.Sync();
         _bench.Log.Write(new PersistBatch { Recovery = RecoveryReason.None });
-        Assert.Equal((LogStanding.Incomplete, 0), (_bench.Copy().Standing, _bench.Copy().Committed));
+        Assert.Equal((LogCompleteness.Incomplete, 0), (_bench.Copy().Standing, _bench.Copy().Committed));
 
         // A copy that finds no room says it with a later sync.
         DiskJournal.Failing(_bench.Disk, "write hard-state", DiskFaultKind.Full);
@@ -135,7 +135,7 @@ public sealed class StandingTests : IDisposable
     public void Entries_that_were_given_up_behind_a_gap_keep_no_segment(string standing)
     {
         _bench.Begin(100);
-        _bench.ChangeCopy(standing: Enum.Parse<LogStanding>(standing));
+        _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
         Harm.Garble(_bench.Disk, 3);
         _bench.Open();
         LogHarness.Append(_bench.Log, 2, 3, 40);
@@ -160,7 +160,7 @@ public sealed class StandingTests : IDisposable
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Begin(10);
-        _bench.ChangeCopy(standing: Enum.Parse<LogStanding>(standing));
+        _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
         Harm.Garble(_bench.Disk, 3);
     }
 }

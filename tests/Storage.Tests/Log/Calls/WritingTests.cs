@@ -112,7 +112,7 @@ public sealed class WritingTests : IDisposable
         if (isSynced) _bench.Log.Sync();
         DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.IoError);
         Assert.Throws<IOException>(() => _bench.Log.Write(LogBench.Entry(2)));
-        Assert.Equal(isNoted, _bench.Disk.Exists(LossNote.Name));
+        Assert.Equal(isNoted, _bench.Disk.Exists(UnsyncedLossMarker.Name));
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class HardStatePlacesTests : IDisposable
     public HardStatePlacesTests()
     {
         _copy = new HardStateFile(_disk, new NodeIdentity(7), life: 5);
-        _copy.Open(Vote, LogStanding.Whole, Reach, committed: 9);
+        _copy.Open(Vote, LogCompleteness.Whole, Reach, committed: 9);
     }
 
     [Fact]
@@ -32,14 +32,14 @@ public sealed class HardStatePlacesTests : IDisposable
     {
         using var reader = new HardStateFile(_disk);
         Assert.Equal(Vote, reader.Read());
-        Assert.Equal((LogStanding.Whole, Reach, 7UL, 5U, true, 9L), Fields());
+        Assert.Equal((LogCompleteness.Whole, Reach, 7UL, 5U, true, 9L), Fields());
         _disk.Delete(Name);
         Assert.Null(reader.Read());
-        Assert.Equal((LogStanding.Unknown, default, 0UL, 0U, false, 0L), Fields());
+        Assert.Equal((LogCompleteness.Unknown, default, 0UL, 0U, false, 0L), Fields());
         Assert.Equal(default, reader.Newest);
 
-        (LogStanding, LogAddress, ulong, uint, bool, long) Fields() =>
-            (reader.Standing, reader.Reach, reader.Owner.Value, reader.Life, reader.IsThere, reader.Committed);
+        (LogCompleteness, LogAddress, ulong, uint, bool, long) Fields() =>
+            (reader.Standing, reader.Reach, reader.Owner.Value, reader.Life, reader.Exists, reader.Committed);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class HardStatePlacesTests : IDisposable
     {
         using var next = new HardStateFile(_disk);
         DiskJournal.Failing(_disk, "sync", DiskFaultKind.Full);
-        Assert.Throws<DiskFullException>(() => next.Open(Later, LogStanding.Whole, Reach));
+        Assert.Throws<DiskFullException>(() => next.Open(Later, LogCompleteness.Whole, Reach));
         Assert.Equal(Later, Read().Vote);
     }
 
@@ -56,7 +56,7 @@ public sealed class HardStatePlacesTests : IDisposable
     {
         using var disk = new SimulatedDisk { CapacityBytes = 16 };
         using var copy = new HardStateFile(disk);
-        Assert.Throws<DiskFullException>(() => copy.Open(Vote, LogStanding.Whole, Reach));
+        Assert.Throws<DiskFullException>(() => copy.Open(Vote, LogCompleteness.Whole, Reach));
         Assert.Equal(("", 0), (DiskJournal.FilesOf(disk), disk.OpenFiles));
     }
 
@@ -65,7 +65,7 @@ public sealed class HardStatePlacesTests : IDisposable
     {
         var journal = new DiskJournal(_disk);
         _copy.Write(Vote, Reach, committed: 9);
-        _copy.Write(LogStanding.Whole);
+        _copy.Write(LogCompleteness.Whole);
         _copy.Sync();
         Assert.False(_copy.Repair());
         Assert.Empty(journal.Changes);
@@ -79,11 +79,11 @@ public sealed class HardStatePlacesTests : IDisposable
     [InlineData(3, 600, 9, true)]
     public void Any_one_piece_of_news_is_written_and_again_after_a_refusal(long term, long offset, long committed, bool isIncomplete)
     {
-        LogStanding standing = isIncomplete ? LogStanding.Incomplete : LogStanding.Whole;
+        LogCompleteness standing = isIncomplete ? LogCompleteness.Incomplete : LogCompleteness.Whole;
         (HardState vote, LogAddress reach) = (new HardState(term, Vote.VotedFor), new LogAddress(1, offset));
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full);
         Assert.Throws<DiskFullException>(Write);
-        Assert.Equal((Vote, Reach, 9, LogStanding.Whole), (_copy.Written, _copy.Reach, _copy.Committed, _copy.Standing));
+        Assert.Equal((Vote, Reach, 9, LogCompleteness.Whole), (_copy.Written, _copy.Reach, _copy.Committed, _copy.Standing));
         _disk.Faults = null;
         Write();
         Assert.Equal((vote, reach, committed, standing), Read());
@@ -98,14 +98,14 @@ public sealed class HardStatePlacesTests : IDisposable
     [Fact]
     public void A_refused_write_that_has_landed_does_not_hide_a_later_vote()
     {
-        _copy.Write(LogStanding.Incomplete);
+        _copy.Write(LogCompleteness.Incomplete);
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: HardStateFile.SlotBytes);
-        Assert.Throws<DiskFullException>(() => _copy.Write(LogStanding.Whole));
+        Assert.Throws<DiskFullException>(() => _copy.Write(LogCompleteness.Whole));
         _disk.Faults = null;
-        _copy.Write(LogStanding.Incomplete);
+        _copy.Write(LogCompleteness.Incomplete);
         _copy.Sync();
         _copy.Write(Later, Reach);
-        Assert.Equal((Later, Reach, 0L, LogStanding.Incomplete), Read());
+        Assert.Equal((Later, Reach, 0L, LogCompleteness.Incomplete), Read());
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class HardStatePlacesTests : IDisposable
         place[0] ^= 1;
         BinaryPrimitives.WriteUInt32LittleEndian(place.AsSpan(52), Crc32C.Compute(place.AsSpan(0, 52)));
         _disk.Poke(Name, 0, place);
-        Assert.Equal((null, Reach, 0, LogStanding.Unknown), Read());
+        Assert.Equal((null, Reach, 0, LogCompleteness.Unknown), Read());
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class HardStatePlacesTests : IDisposable
         _disk.Dispose();
     }
 
-    private (HardState? Vote, LogAddress Reach, long Committed, LogStanding Standing) Read()
+    private (HardState? Vote, LogAddress Reach, long Committed, LogCompleteness Standing) Read()
     {
         using var reader = new HardStateFile(_disk);
         return (reader.Read(), reader.Reach, reader.Committed, reader.Standing);

@@ -60,7 +60,7 @@ public sealed class LogBoundsTests
         gaps.Open(4);
         gaps.Fill(4);
         gaps.EndRecovery(5);
-        Assert.Equal((firstToKeep, lastToLeave), (gaps.FirstToKeep(sequence), gaps.LastToLeave(sequence)));
+        Assert.Equal((firstToKeep, lastToLeave), (gaps.FirstToKeep(sequence), gaps.LastToRemove(sequence)));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class LogBoundsTests
         gaps.EndRecovery(4);
         gaps.Open(4);
         gaps.GiveUp(6);
-        Assert.Equal((2, 6), (gaps.FirstToKeep(6), gaps.LastToLeave(2)));
+        Assert.Equal((2, 6), (gaps.FirstToKeep(6), gaps.LastToRemove(2)));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class LogBoundsTests
     {
         var gaps = new FilledGaps();
         gaps.EndRecovery(5);
-        Assert.Equal((4, 2), (gaps.FirstToKeep(4), gaps.LastToLeave(2)));
+        Assert.Equal((4, 2), (gaps.FirstToKeep(4), gaps.LastToRemove(2)));
     }
 
     [Theory]

@@ -112,7 +112,7 @@ public sealed class SegmentFilesTests : IDisposable
     [Fact]
     public void Where_a_segment_does_not_know_its_owner_the_copy_of_the_vote_or_a_later_segment_says_it()
     {
-        using (var copy = new HardStateFile(_disk, new NodeIdentity(8))) copy.Open(default, LogStanding.Whole, default);
+        using (var copy = new HardStateFile(_disk, new NodeIdentity(8))) copy.Open(default, LogCompleteness.Whole, default);
         Assert.True(WriteAheadLog.IsIn(_disk));
         _files.Create(new SegmentHeader(1, 1, default, 0, 0, default, IsRecycled: false, default)).Dispose();
         Assert.Equal(8UL, WriteAheadLog.OwnerOf(_disk).Value);

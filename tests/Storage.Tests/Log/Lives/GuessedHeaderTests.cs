@@ -72,7 +72,7 @@ public sealed class GuessedHeaderTests
     {
         using var bench = new LogBench();
         (string file, long vote) = VoteAndLoseItsCopy(bench);
-        bench.Disk.CutShort(file, vote + bytesLeft);
+        bench.Disk.Truncate(file, vote + bytesLeft);
         Assert.Throws<StorageDamagedException>(() => bench.Open());
     }
 

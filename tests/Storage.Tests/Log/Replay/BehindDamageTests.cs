@@ -127,12 +127,12 @@ public sealed class BehindDamageTests
     {
         var log = new SparseLog();
         for (long index = 1; index <= 5; index++) log.Add(StorageUnderTest.MakeEntry(1, index));
-        log.Doubt();
+        log.OnUnreadableRegion();
         log.IsSeen = false;
         log.Add(StorageUnderTest.MakeEntry(2, 6));
         if (isFilled) log.Fill(StorageUnderTest.MakeEntry(1, 6));
         log.Add(StorageUnderTest.MakeEntry(3, 4));
-        Assert.Equal((sound, isFilled), (log.Sound(1).Length, log.IsWhole(1)));
+        Assert.Equal((sound, isFilled), (log.BeforeFirstGap(1).Length, log.IsWhole(1)));
     }
 
     [Fact]
@@ -142,9 +142,9 @@ public sealed class BehindDamageTests
         gaps.Open(1);
         gaps.EndRecovery(3);
         gaps.Drop(3);
-        Assert.Equal(3, gaps.LastToLeave(1));
+        Assert.Equal(3, gaps.LastToRemove(1));
         gaps.Drop(4);
-        Assert.Equal(1, gaps.LastToLeave(1));
+        Assert.Equal(1, gaps.LastToRemove(1));
     }
 
     [Theory]

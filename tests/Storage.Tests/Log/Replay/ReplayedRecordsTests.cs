@@ -138,7 +138,7 @@ public sealed class ReplayedRecordsTests
     {
         using var log = new ScriptedSegments(script);
         FilledGaps gaps = log.Replay().Gaps;
-        Assert.Equal((firstToKeep, lastToLeave), (gaps.FirstToKeep(3), gaps.LastToLeave(1)));
+        Assert.Equal((firstToKeep, lastToLeave), (gaps.FirstToKeep(3), gaps.LastToRemove(1)));
     }
 
     private static void Check(string script, string entries, bool isDamaged)

@@ -136,17 +136,17 @@ public sealed class SparseLogTests
     [InlineData("1:1 2:2 3:3 drop=3", "2:2", true)]
     [InlineData("1:1 2:2 3:3 drop=3", "1:2", false)]
     public void A_snapshot_covers_a_gap_unless_what_follows_may_contradict_it(string script, string snapshot, bool covers) =>
-        Assert.Equal(covers, Play(script).GoesOnFrom(EntryText.Position(snapshot), 1));
+        Assert.Equal(covers, Play(script).ContinuesFrom(EntryText.Position(snapshot), 1));
 
     private static void Check(string script, string expected, long first = 1) =>
-        Assert.Equal(expected, EntryText.Of(Play(script).Sound(first), Play(script).PiecesBehind(first)));
+        Assert.Equal(expected, EntryText.Of(Play(script).BeforeFirstGap(first), Play(script).PiecesBehind(first)));
 
     private static SparseLog Play(string script)
     {
         var log = new SparseLog();
         foreach (string step in script.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            if (step == "?") log.Doubt();
+            if (step == "?") log.OnUnreadableRegion();
             Action act = step.Split('=') switch
             {
                 ["?" or "unseen"] => () => log.IsSeen = false,

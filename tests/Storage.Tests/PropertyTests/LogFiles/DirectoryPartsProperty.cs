@@ -138,7 +138,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         if (_copy is CopyFate.OtherVote or CopyFate.LaterTerm)
         {
             using var copy = new HardStateFile(_disk, Owner);
-            copy.Open(new HardState(_copy == CopyFate.LaterTerm ? 2 : 1, new NodeId(2)), LogStanding.Whole, default);
+            copy.Open(new HardState(_copy == CopyFate.LaterTerm ? 2 : 1, new NodeId(2)), LogCompleteness.Whole, default);
         }
 
         if (_segment == SegmentFate.Gone) _disk.Lose(Segment);
@@ -227,7 +227,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         var backup = new DirectoryBackup(_disk, bootId: 1) { OtherLog = isOther ? (_, _) => new MemoryLog() : null, Log = new() { SegmentBytes = 4096 } };
         (byte[] second, string warning) = ([], "");
         Exception? error = ErrorOf(() => second = Save(backup, out warning));
-        if (error?.Message != (_isWitness && hasEntries ? BackupRestore.OfWitness : null)) throw Broken($"is saved with \"{error?.Message}\"");
+        if (error?.Message != (_isWitness && hasEntries ? BackupRestore.WitnessMessage : null)) throw Broken($"is saved with \"{error?.Message}\"");
         if (error is not null) return;
         bool isEndUnknown = !isOther && (_copy != CopyFate.Whole || _segment == SegmentFate.Gone);
         if (Verify(second).Last.Index != SnapshotEntries + (hasEntries ? _entries : 0) || isEndUnknown != warning.Length > 0)

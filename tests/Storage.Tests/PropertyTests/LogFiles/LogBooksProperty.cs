@@ -50,7 +50,7 @@ internal static class LogBooksProperty
             long asked = random.Between(1, segment + 1), keep = Math.Min(asked, open ?? asked), leave = asked;
             while (IsTiedToNext(keep - 1)) keep--;
             while (IsTiedToNext(leave)) leave++;
-            if ((gaps.FirstToKeep(asked), gaps.LastToLeave(asked)) != (keep, leave))
+            if ((gaps.FirstToKeep(asked), gaps.LastToRemove(asked)) != (keep, leave))
                 throw new XunitException($"with gaps {string.Join(' ', ties)}, segment {asked} is not said to go with those from {keep} to {leave}");
         }
 

@@ -131,7 +131,7 @@ internal sealed class VoteCopyProperty : IDisposable
         if (!isWhole) due = due with { Standing = 0, Committed = 0 };
         HardState? certain = _file.Read();
         var found = new VoteCopy(_file.Newest, (byte)_file.Standing, _file.Reach.Packed, _file.Owner.Value, _file.Life, _file.Committed);
-        if (found != due || certain != (isWhole ? due.Vote : null) || _file.IsThere != (_disk.UsedBytes == 2 * PlaceBytes))
+        if (found != due || certain != (isWhole ? due.Vote : null) || _file.Exists != (_disk.UsedBytes == 2 * PlaceBytes))
             throw Broken($"has the halves {string.Join(", ", halves)}, and is read as {found}, for certain {certain}");
 
         static Half? Newer(Half? first, Half? second) => second is null || first?.Version > second.Value.Version ? first : second;
@@ -147,7 +147,7 @@ internal sealed class VoteCopyProperty : IDisposable
         _disk.Faults = _faults;
         VoteCopy due = DrawContent() with { Owner = _owner, Life = Life };
         _faults.Chance = isNew ? 0.3 : 0;
-        if (!Succeeds(() => _file.Open(due.Vote, (LogStanding)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
+        if (!Succeeds(() => _file.Open(due.Vote, (LogCompleteness)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
         {
             if (_disk.OpenFiles > 0 || (_disk.Shown().Count > 0 && !_wasDeleteRefused)) throw Broken("finds no room to be made, and leaves a file");
             return;
@@ -216,7 +216,7 @@ internal sealed class VoteCopyProperty : IDisposable
     {
         _faults.Chance = 0.15;
         bool isWritten = next.Standing != due.Standing
-            ? Succeeds(() => _file.Write((LogStanding)next.Standing))
+            ? Succeeds(() => _file.Write((LogCompleteness)next.Standing))
             : Succeeds(() => _file.Write(next.Vote, LogAddress.Unpack(next.Reach), next.Committed));
         _faults.Chance = 0;
         return isWritten;

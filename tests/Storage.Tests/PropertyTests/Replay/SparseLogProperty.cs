@@ -57,7 +57,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 _first = Math.Min(_first, from);
                 break;
             case < 15:
-                Do("loss", 0, log.Doubt, _plain.Doubt);
+                Do("loss", 0, log.OnUnreadableRegion, _plain.Doubt);
                 See(dice.Chance(0.1));
                 break;
             case < 17:
@@ -121,11 +121,11 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
         var snapshot = new LogPosition(dice.Between(1, 4), dice.Between(0, _plain.LastIndex + 1));
         bool isRight = question switch
         {
-            0 => Positions(log.Sound(_first).ToArray()).SequenceEqual(_plain.Sound(_first)),
+            0 => Positions(log.BeforeFirstGap(_first).ToArray()).SequenceEqual(_plain.Sound(_first)),
             1 => log.IsWhole(_first) == (_plain.IsEndKnown && behind.Count == 0),
             2 => Positions(log.BehindGaps(_first).ToArray()).SequenceEqual(_plain.IsEndKnown && behind.Count > 0 ? behind[^1] : []),
             3 => AreSame(log.PiecesBehind(_first), _plain.PiecesBehind(_first)),
-            _ => log.GoesOnFrom(snapshot, _first) == _plain.GoesOnFrom(snapshot, _first),
+            _ => log.ContinuesFrom(snapshot, _first) == _plain.GoesOnFrom(snapshot, _first),
         };
         if (isRight) return;
         string story = string.Join(", ", _story.Select(step => $"{step.What} {step.Term}:{step.Index}"));

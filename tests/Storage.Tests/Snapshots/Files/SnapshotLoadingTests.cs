@@ -82,7 +82,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         byte[] bytes = Encode(10, 3, out _);
         bytes[at] ^= 0x80;
         SnapshotReader reader = ReadAll(bytes);
-        Assert.Equal((sound, false, 0), (reader.Sound, reader.IsComplete, reader.Repairs.Count));
+        Assert.Equal((sound, false, 0), (reader.VerifiedBytes, reader.IsComplete, reader.Repairs.Count));
         Assert.True(ReadAll(bytes, mayRepair: true).IsComplete);
     }
 
@@ -95,17 +95,17 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     {
         byte[] bytes = Encode(At(10), [(SnapshotSection.State, []), (SnapshotSection.End, [count, .. new byte[length - 1]])], out _, hasEnd: false);
         SnapshotReader reader = ReadAll(bytes);
-        Assert.Equal((isWhole, isWhole ? bytes.Length : 48), (reader.IsComplete, reader.Sound));
+        Assert.Equal((isWhole, isWhole ? bytes.Length : 48), (reader.IsComplete, reader.VerifiedBytes));
     }
 
     [Fact]
     public void No_chunk_is_read_behind_the_end_or_without_a_header()
     {
         byte[] bytes = Encode(At(10), [(SnapshotSection.End, new byte[8]), (SnapshotSection.State, [1])], out _);
-        Assert.Equal(56, ReadAll(bytes).Sound);
+        Assert.Equal(56, ReadAll(bytes).VerifiedBytes);
         byte[] chunk = new byte[100];
         SnapshotFormat.WriteChunkHeader(chunk, SnapshotSection.State, previous: 0);
-        Assert.Equal(0, ReadAll(chunk).Sound);
+        Assert.Equal(0, ReadAll(chunk).VerifiedBytes);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     {
         byte[] bytes = Encode(10, 3, out _);
         bytes[38] = 1;
-        Assert.Equal(36, ReadAll(bytes).Sound);
+        Assert.Equal(36, ReadAll(bytes).VerifiedBytes);
         Assert.InRange(BytesRead, 0, bytes.Length);
     }
 

@@ -53,7 +53,7 @@ internal sealed class OfflineDirectory : IDisposable
         if (Directory.Exists(path) && !(owner is not null && IsJustMadeByRoot(path))) return;
         MakeForOwnerOfParent(parent);
         RealDisk.MakeDirectory(path);
-        FileOwner.ToKeep(parent)?.Take(path);
+        FileOwner.ToKeep(parent)?.ApplyTo(path);
     }
 
     /// <summary>
@@ -79,7 +79,7 @@ internal sealed class OfflineDirectory : IDisposable
     public string MakeScratchFolder()
     {
         _scratch ??= new ScratchFolder(ScratchStem(FullPath));
-        Disk.Owner?.Take(_scratch.Path);
+        Disk.Owner?.ApplyTo(_scratch.Path);
         return _scratch.Path;
     }
 
@@ -194,7 +194,7 @@ internal sealed class OfflineDirectory : IDisposable
     private void MakeKeptFolder()
     {
         RealDisk.MakeDirectory(KeptPath);
-        Disk.Owner?.Take(KeptPath);
+        Disk.Owner?.ApplyTo(KeptPath);
     }
 
     private void Keep(IReadOnlyList<string> names)

@@ -21,7 +21,7 @@ internal static class PagedRecover
     public static bool IsNeeded(OfflineDirectory target)
     {
         string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
-        return names.Any(static name => PageName.TryParse(name, out _)) && !OwnLog.IsIn(target.Disk)
+        return names.Any(static name => PageName.TryParse(name, out _)) && !CustomLogGuard.IsIn(target.Disk)
             && target.Disk.FreeBytes / CopiesMax < names.Sum(name => new FileInfo(Path.Combine(target.FullPath, name)).Length);
     }
 
@@ -60,7 +60,7 @@ internal static class PagedRecover
             string staged = Path.Combine(target.FullPath, DirectoryChange.StagedNameOf(name));
             if (copy.OriginalOf(name) is not { } shared) File.Move(Path.Combine(scratch.Path, name), staged);
             else if (!HardLink.TryMake(Path.Combine(target.FullPath, shared), staged)) CopyDurably(Path.Combine(target.FullPath, shared), staged);
-            target.Disk.Owner?.Take(staged);
+            target.Disk.Owner?.ApplyTo(staged);
         }
 
         return written?.Missing;

@@ -78,7 +78,7 @@ internal static class StoppedDirectory
             {
                 throw new IOException(
                     $"No backup was saved, because a stored value cannot be read: {lost.Message}; its key is {KeyFormatter.Of(lost.Key.Span)}. "
-                    + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact the store's history, "
+                    + $"{DirectoryBackup.RestoreAdvice} If the node can still run, you may instead put or delete the key, compact the store's history, "
                     + "and save again.");
             }
         }
@@ -160,7 +160,7 @@ internal static class StoppedDirectory
             salvage.Copy(source, names, copy);
         }
 
-        if (OwnLog.IsIn(copy))
+        if (CustomLogGuard.IsIn(copy))
         {
             throw new IOException(
                 $"The log of {directory} is in custom log storage, so the directory alone is not enough for a backup. "

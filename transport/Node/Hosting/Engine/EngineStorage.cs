@@ -243,7 +243,7 @@ internal sealed class EngineStorage : IDisposable
     private static bool IsOnlyVoter(ClusterOptions cluster) =>
         cluster.InitialCluster.All(member => (member.Id == cluster.NodeId) == (member.Role == MemberRole.Voter));
 
-    private static bool HasLog(IDisk disk) => WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || OwnLog.IsIn(disk);
+    private static bool HasLog(IDisk disk) => WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || CustomLogGuard.IsIn(disk);
 
     /// <summary>Returns the path of the data directory, which holds the log, the term and vote, and the snapshots.</summary>
     public static string DirectoryOf(DEngineOptions options) =>
@@ -290,7 +290,7 @@ internal sealed class EngineStorage : IDisposable
             OfflineDirectory.DeleteLeftovers(disk);
             StartReserve.Adjust(disk);
             if (services.LogStorage is not null) return WithOwnLog(disk, options, directory, services, machines);
-            if (OwnLog.IsIn(disk))
+            if (CustomLogGuard.IsIn(disk))
             {
                 throw new IOException(
                     $"The log of {disk.DirectoryPath} is in a custom log storage. Nothing has been changed. Start the node with the EngineServices.LogStorage "
@@ -335,7 +335,7 @@ internal sealed class EngineStorage : IDisposable
         ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = life })
             ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
         string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
-        return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), options, services, machines);
+        return new EngineStorage(disk, life, new CustomLogGuard(own, disk), Describe(options, description), options, services, machines);
     }
 
     /// <summary>

@@ -3,7 +3,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// <summary>
 /// Counts the reads in progress, so that a volume can be closed while it has readers. FASTER's memory must not be freed during a read. Thread-safe.
 /// </summary>
-internal sealed class ReadsUnderWay
+internal sealed class ActiveReads
 {
     private readonly object _gate = new();
     private int _count;

@@ -23,7 +23,7 @@ namespace DEngine.Storage.Tests.Pages;
 
 /// <summary>A whole snapshot comes from a leader or a backup to a disk that cannot hold it twice.</summary>
 [Trait("Size", "Medium")]
-public sealed class PagedIntakeTests
+public sealed class SnapshotPageConverterTests
 {
     private const int PageBytes = 2048;
 

@@ -4,14 +4,14 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// The thread that compacts and deletes a store's files, one job at a time. It is started up front, because a process that has run out of file descriptors
 /// cannot start a thread. Thread-safe.
 /// </summary>
-internal sealed class Housekeeper : IDisposable
+internal sealed class CompactionThread : IDisposable
 {
     private readonly Queue<Action> _jobs = new();
     private readonly Thread _thread;
     private bool _isClosed;
     private volatile Exception? _failure;
 
-    public Housekeeper()
+    public CompactionThread()
     {
         _thread = new Thread(Run) { IsBackground = true, Name = "dengine-state" };
         _thread.Start();

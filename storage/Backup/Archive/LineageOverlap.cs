@@ -8,10 +8,10 @@ namespace DEngine.Storage.Archive;
 /// </summary>
 /// <param name="SinceMs">The date from which two lineages were written concurrently.</param>
 /// <param name="Histories">All lineages that have files from that date or later, each with its last date, newest first.</param>
-internal sealed record HistoryOverlap(long SinceMs, IReadOnlyList<(ArchiveHistory History, long LastMs)> Histories)
+internal sealed record LineageOverlap(long SinceMs, IReadOnlyList<(ArchiveHistory History, long LastMs)> Histories)
 {
     /// <returns>The overlap, or null if each lineage begins after the previous one has ended.</returns>
-    public static HistoryOverlap? In(ArchiveCatalog catalog)
+    public static LineageOverlap? In(ArchiveCatalog catalog)
     {
         (ArchiveHistory History, long FirstMs, long LastMs)[] periods =
         [

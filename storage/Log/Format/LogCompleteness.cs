@@ -5,7 +5,7 @@ namespace DEngine.Storage.Wal.Format;
 /// cannot show this itself. The copy records <see cref="Whole"/> after the log does, and any other status before the log does. These values are stored on disk,
 /// so never renumber them.
 /// </summary>
-internal enum LogStanding : byte
+internal enum LogCompleteness : byte
 {
     /// <summary>The status is unknown, because an earlier version wrote the copy.</summary>
     Unknown = 0,

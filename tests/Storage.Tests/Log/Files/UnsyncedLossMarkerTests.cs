@@ -3,13 +3,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-public sealed class LossNoteTests : IDisposable
+public sealed class UnsyncedLossMarkerTests : IDisposable
 {
     private readonly SimulatedDisk _disk = new();
     private readonly CountedNote _machine = new();
-    private readonly LossNote _note;
+    private readonly UnsyncedLossMarker _note;
 
-    public LossNoteTests() => _note = new LossNote(_disk, _machine);
+    public UnsyncedLossMarkerTests() => _note = new UnsyncedLossMarker(_disk, _machine);
 
     [Theory]
     [InlineData(false)]

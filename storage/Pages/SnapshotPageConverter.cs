@@ -15,7 +15,7 @@ namespace DEngine.Storage.Pages;
 /// the two forms together need little more than one of them. Use it only on the snapshot thread.
 /// </summary>
 /// <remarks>Nothing depends on these files until the last step renames the checkpoint. A crash before that loses only the transfer.</remarks>
-internal sealed class PagedIntake : IDisposable
+internal sealed class SnapshotPageConverter : IDisposable
 {
     private const int CopyBytes = 64 << 10;
 
@@ -51,10 +51,10 @@ internal sealed class PagedIntake : IDisposable
     /// <param name="snapshots">The snapshot files, which have received all bytes of the snapshot.</param>
     /// <param name="id">The ID of the snapshot, which <see cref="MayTake"/> must have accepted.</param>
     /// <param name="restore">An empty restore. The caller keeps ownership of it.</param>
-    public PagedIntake(PageFiles files, PagedStore store, SnapshotFiles snapshots, SnapshotId id, SnapshotRestore restore)
+    public SnapshotPageConverter(PageFiles files, PagedStore store, SnapshotFiles snapshots, SnapshotId id, SnapshotRestore restore)
     {
         (_files, _store, _snapshots, _id, _restore) = (files, store, snapshots, id, restore);
-        _segmentBytes = files.Options.PageBytesBeside(id.Bytes);
+        _segmentBytes = files.Options.PageBytesFor(id.Bytes);
         _arrived = new Spool(files.Disk, "arrived", _segmentBytes);
         _others = new Spool(files.Disk, "others", _segmentBytes);
         _steps = Steps().GetEnumerator();
@@ -79,7 +79,7 @@ internal sealed class PagedIntake : IDisposable
         snapshotBytes > options.PageBytes && freeBytes - options.Floors.Saves < snapshotBytes + (snapshotBytes / 2);
 
     /// <summary>Returns the minimum free space that the conversion needs: enough for a partly read segment and for the page that is being written.</summary>
-    public static long FreeBytesMin(long snapshotBytes, PageOptions options) => Math.Min(snapshotBytes, 2 * options.PageBytesBeside(snapshotBytes));
+    public static long FreeBytesMin(long snapshotBytes, PageOptions options) => Math.Min(snapshotBytes, 2 * options.PageBytesFor(snapshotBytes));
 
     /// <summary>
     /// Returns true if the snapshot's feature level allows a checkpoint to replace it. A checkpoint that replaces a backup needs a level that supports
@@ -171,10 +171,10 @@ internal sealed class PagedIntake : IDisposable
             }
 
             if (!waiting.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> other)) yield break;
-            _others.FreeBefore(waiting.Sound);
+            _others.FreeBefore(waiting.VerifiedBytes);
             _ = _output.Write(section, other);
-            if (waiting.Sound < stepEnd) continue;
-            stepEnd = waiting.Sound + StepBytes;
+            if (waiting.VerifiedBytes < stepEnd) continue;
+            stepEnd = waiting.VerifiedBytes + StepBytes;
             yield return SnapshotCheck.GoesOn;
         }
 
@@ -210,13 +210,13 @@ internal sealed class PagedIntake : IDisposable
     /// <returns>False if nothing more can be read.</returns>
     private bool ReadPortion(SnapshotReader reader, SnapshotOutput others)
     {
-        long portionEnd = reader.Sound + StepBytes;
+        long portionEnd = reader.VerifiedBytes + StepBytes;
         _store.OnRestoring = built => (_built, _isStorePiece) = (built, true);
         try
         {
             while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece))
             {
-                _arrived.FreeBefore(reader.Sound);
+                _arrived.FreeBefore(reader.VerifiedBytes);
                 _isStorePiece = false;
                 _restore.Read(section, piece);
                 if (_isStorePiece && !piece.StartsWith(StoreCapture.Mark)) throw new InvalidDataException(
@@ -231,7 +231,7 @@ internal sealed class PagedIntake : IDisposable
                     _otherCount++;
                 }
 
-                if (reader.Sound >= portionEnd) return true;
+                if (reader.VerifiedBytes >= portionEnd) return true;
             }
 
             return false;

@@ -13,7 +13,7 @@ namespace DEngine.Storage;
 /// </summary>
 /// <param name="log">The log storage, which must not be open yet. This object disposes of it.</param>
 /// <param name="disk">The data directory.</param>
-internal sealed class OwnLog(ILogStorage log, IDisk disk) : ILogStorage
+internal sealed class CustomLogGuard(ILogStorage log, IDisk disk) : ILogStorage
 {
     /// <summary>Marks that the directory started with an empty custom log.</summary>
     private const string BegunName = "identity.own-log";

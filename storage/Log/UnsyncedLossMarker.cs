@@ -10,7 +10,7 @@ namespace DEngine.Storage.Wal;
 /// </summary>
 /// <param name="disk">The log's disk.</param>
 /// <param name="machine">Holds the marker until the disk has it, or null if there is no such place.</param>
-internal sealed class LossNote(IDisk disk, IMachineNote? machine)
+internal sealed class UnsyncedLossMarker(IDisk disk, IMachineNote? machine)
 {
     public const string Name = "wal-unsynced-lost";
 
