@@ -39,7 +39,7 @@ internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
         SimulatedNode[] waiting =
-            Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.ShowsLife(world.Queue.Now));
+            Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.IsResponsiveAt(world.Queue.Now));
         if (waiting.Length > 0)
         {
             foreach (SimulatedNode ordered in waiting)

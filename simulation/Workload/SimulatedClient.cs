@@ -339,7 +339,7 @@ internal sealed class SimulatedClient : ISessionPort
         SimulatedNode asked = _world.Nodes[endpoint];
         bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true }
             && (!_world.TakesPart(asked) || (_world.LeaderOr(-1) is >= 0 and var leader && _world.Network.IsCut(leader, endpoint))));
-        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.ShowsLife(now + patience)))
+        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.IsResponsiveAt(now + patience)))
         {
             // The connection fails, or the node does not respond to the liveness probe, so nothing was sent.
             if (!operation.Tries.MayBegin(now)) return;

@@ -86,7 +86,7 @@ internal sealed partial class SimulatedWorld
         if (hearer.PausedUntil > Queue.Now || !Network.IsOpen(liar.Position, hearer.Position)) return null;
 
         // If nothing responds at a node's address, a copy of its data directory is accepted as the node.
-        if (step.What == Forgery.CopyOfDirectory && Dials.LifeAt(hearer, liar.Position) != liar.Node.Raft.Incarnation) return null;
+        if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(hearer, liar.Position) != liar.Node.Raft.Incarnation) return null;
         return new Forger(liar, hearer, Network).Write(step.What, step.By);
     }
 }

@@ -49,7 +49,7 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Returns whether a node is currently unable to respond to another node.</summary>
     public bool IsAway(SimulatedNode node, SimulatedNode from) => node != from
-        && (!node.ShowsLife(Queue.Now) || Network.IsCut(node.Position, from.Position) || Network.IsCut(from.Position, node.Position));
+        && (!node.IsResponsiveAt(Queue.Now) || Network.IsCut(node.Position, from.Position) || Network.IsCut(from.Position, node.Position));
 
     private void OnForked()
     {

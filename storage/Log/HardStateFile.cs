@@ -20,7 +20,7 @@ namespace DEngine.Storage.Wal;
 /// </remarks>
 /// <param name="disk">The directory.</param>
 /// <param name="owner">The directory's identity, which is written with every copy, or none if it is unknown.</param>
-/// <param name="life">The initial value of <see cref="LifeToWrite"/>.</param>
+/// <param name="life">The initial value of <see cref="IncarnationToWrite"/>.</param>
 internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, uint life = 0) : IDisposable
 {
     public const string Name = "hard-state";
@@ -81,10 +81,10 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public NodeIdentity Owner { get; private set; }
 
     /// <summary>The number of the directory's incarnation in which the copy was written, or 0 if it is unknown.</summary>
-    public uint Life { get; private set; }
+    public uint IncarnationNumber { get; private set; }
 
     /// <summary>The incarnation number that is written with every copy from now on, or 0 if it is unknown.</summary>
-    public uint LifeToWrite { get; set; } = life;
+    public uint IncarnationToWrite { get; set; } = life;
 
     /// <summary>
     /// Whether the file exists with both of its slots, readable or not. They are created before the log's first segment, so if they are missing, a part of the
@@ -101,7 +101,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// </summary>
     public HardState? Read()
     {
-        (_version, Standing, Reach, Newest, Owner, Life, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
+        (_version, Standing, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
         string name = disk.Exists(Name) ? Name : AgainName;
         if (!disk.Exists(name)) return null;
         using IDiskFile file = disk.Open(name);
@@ -116,7 +116,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             readable++;
             if (found.Version <= _version) continue;
             _version = found.Version;
-            (Newest, Standing, Reach, Owner, Life) = (found.HardState, found.Standing, found.Reach, found.Owner, found.Life);
+            (Newest, Standing, Reach, Owner, IncarnationNumber) = (found.HardState, found.Standing, found.Reach, found.Owner, found.Life);
             Committed = found.Committed;
         }
 
@@ -229,7 +229,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         bytes[StandingOffset] = (byte)Standing;
         BinaryPrimitives.WriteInt64LittleEndian(bytes[ReachOffset..], Reach.Packed);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[OwnerOffset..], owner.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[LifeOffset..], LifeToWrite);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[LifeOffset..], IncarnationToWrite);
         uint checksum = Crc32C.Compute(bytes[..ChecksumOffset]);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], checksum);
         Span<byte> second = bytes[HalfBytes..];
@@ -315,7 +315,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
 
         int newest = (int)(_version & 1);
-        var expected = new Copy(_version, Written, Standing, Reach, owner, LifeToWrite, Committed);
+        var expected = new Copy(_version, Written, Standing, Reach, owner, IncarnationToWrite, Committed);
         return TryRead(slots, newest, out Copy found, out bool isWhole) && isWhole && found == expected
             && TryRead(slots, 1 - newest, out _, out isWhole) && isWhole;
     }

@@ -63,7 +63,7 @@ public readonly ref struct LoggedRecord
         RecordKind.Restart => "the log restarts at this entry",
         RecordKind.Fill => "recovered from a peer",
         RecordKind.Lost => $"{Header.PayloadLength} unreadable bytes, marked as lost",
-        RecordKind.Life => new LogLife(Header.Index, (RecoveryReason)Header.Term).ToString(),
+        RecordKind.Life => new LogIncarnation(Header.Index, (RecoveryReason)Header.Term).ToString(),
         _ => "",
     };
 }

@@ -34,11 +34,11 @@ public sealed partial class WriteAheadLog
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
-        LogLife life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
+        LogIncarnation life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
-        bool isOlder = _hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown;
-        if (isOlder) (life, _hardStates.LifeToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.Life);
+        bool isOlder = _hardStates.IncarnationNumber > 0 && _hardStates.IncarnationNumber < _options.LifeKnown;
+        if (isOlder) (life, _hardStates.IncarnationToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.IncarnationNumber);
         LogCompleteness standing = StandingOf(replay, life);
         _committed = copy is null ? 0 : CommittedIn(replay, life);
         try
@@ -89,7 +89,7 @@ public sealed partial class WriteAheadLog
     /// <param name="isCopyOutdated">Whether the copy has kept an old reach or incarnation only until the log recorded its consequences.</param>
     private void SyncOpening(bool isCopyOutdated)
     {
-        (_isReachWithheld, _hardStates.LifeToWrite) = (false, _options.Life);
+        (_isReachWithheld, _hardStates.IncarnationToWrite) = (false, _options.Life);
         Sync();
 
         // Without this incarnation's record, nothing would show that entries may be acknowledged before they are synced.
@@ -113,7 +113,7 @@ public sealed partial class WriteAheadLog
     {
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogErrors.Gone(_hardStates.Newest);
         if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogErrors.GoneWithCopy();
-        _life = default(LogLife).Next(_options, isDamaged: false, hasFailed: false);
+        _life = default(LogIncarnation).Next(_options, isDamaged: false, hasFailed: false);
         _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole, default);
         _files.SyncDirectory();
         _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _life, IsRecycled: false, _options.Owner));
@@ -150,7 +150,7 @@ public sealed partial class WriteAheadLog
     /// Returns how far the log is known to be committed according to the copy, or 0 if that is unknown (D11). The copy is trusted only for the exact log that
     /// it was written with.
     /// </summary>
-    private long CommittedIn(LogReplay replay, LogLife life)
+    private long CommittedIn(LogReplay replay, LogIncarnation life)
     {
         bool isWhole = !replay.IsDamaged && !replay.IsTailLost && replay.Damages.Count == 0;
         long last = replay.Entries.IsEmpty ? 0 : replay.Entries[^1].Index;
@@ -162,7 +162,7 @@ public sealed partial class WriteAheadLog
     /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
     /// (Y5).
     /// </summary>
-    private LogCompleteness StandingOf(LogReplay replay, LogLife life)
+    private LogCompleteness StandingOf(LogReplay replay, LogIncarnation life)
     {
         if (life.Recovery == RecoveryReason.None) return life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
         if (!LackedNothing(replay, orUnsynced: false) || replay.BehindGaps.IsEmpty) return LogCompleteness.Incomplete;
@@ -189,7 +189,7 @@ public sealed partial class WriteAheadLog
         _ => false,
     };
 
-    private bool IsInMemory(LogLife life, bool orUnsynced) =>
+    private bool IsInMemory(LogIncarnation life, bool orUnsynced) =>
         life.AcknowledgesUnsynced && (orUnsynced || (life.BootId == _options.BootId && !_lossNote.IsThere));
 
     private static bool IsFillable(LogCompleteness standing) => standing is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;

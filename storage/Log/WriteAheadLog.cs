@@ -38,7 +38,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private OpenSegment? _segment;
     private LogExtent _extent = LogExtent.New;
     private HardState _hardState;
-    private LogLife _life;
+    private LogIncarnation _life;
     private LogAddress _syncedThrough;
     private uint _chain;
     private long _committed;
@@ -325,7 +325,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Appends, without syncing, the node's new <see cref="LogLife"/>, and then its term and vote if the log no longer has them. The order matters: a crash may
+    /// Appends, without syncing, the node's new <see cref="LogIncarnation"/>, and then its term and vote if the log no longer has them. The order matters: a crash may
     /// leave only the first of the two, and that one records that the node is recovering.
     /// </summary>
     /// <param name="life">The node's durability mode and recovery reason from now on.</param>
@@ -337,7 +337,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Earlier segments do not count as missing, although the record that allows their removal is lost. It is 0 if the log has that record or needs none.
     /// </param>
     /// <param name="isCut">Whether to truncate the log at its current end, regardless of what follows a corrupted region.</param>
-    private void Begin(LogLife life, HardState? hardState, long coveredBefore = 0, long firstSegment = 0, bool isCut = false)
+    private void Begin(LogIncarnation life, HardState? hardState, long coveredBefore = 0, long firstSegment = 0, bool isCut = false)
     {
         OpenSegment segment = Usable();
         try

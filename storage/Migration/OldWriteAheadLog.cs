@@ -84,7 +84,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
 
         public HardState HardState { get; private set; }
 
-        public LogLife Life { get; private set; }
+        public LogIncarnation Life { get; private set; }
 
         public long DroppedBefore { get; private set; }
 
@@ -121,7 +121,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
                     (DroppedBefore, FirstNeeded) = (Math.Max(DroppedBefore, record.Index), record.Term);
                     break;
                 case RecordKind.Life:
-                    Life = new LogLife(record.Index, (RecoveryReason)record.Term);
+                    Life = new LogIncarnation(record.Index, (RecoveryReason)record.Term);
 
                     // A node that has started after the loss appends to what it could read.
                     if (record.Address >= _gapMarkedAt) _isBehindGap = false;

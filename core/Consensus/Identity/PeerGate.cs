@@ -84,7 +84,7 @@ internal sealed class PeerGate(TimeSpan silence)
     }
 
     /// <summary>Records a peer's new incarnation that is not admitted yet. Returns false if it was already recorded.</summary>
-    public bool TryRecordNextLife(NodeId from, in DirectoryStamp sender)
+    public bool TryRecordNextIncarnation(NodeId from, in DirectoryStamp sender)
     {
         PeerInfo heard = HeardOf(from);
         if (heard.Next == sender.Incarnation) return false;
@@ -118,7 +118,7 @@ internal sealed class PeerGate(TimeSpan silence)
     public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections refusals) && refusals.HasTold && refusals.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
-    public Incarnation LifeOf(NodeId peer, NodeIdentity directory) =>
+    public Incarnation IncarnationOf(NodeId peer, NodeIdentity directory) =>
         _heard.TryGetValue(peer, out PeerInfo? heard) && heard.Stamp.Directory == directory ? heard.Stamp.Incarnation : Incarnation.None;
 
     /// <summary>Returns the latest directory stamp that <see cref="Judge"/> has recorded for a peer, or the default if there is none.</summary>

@@ -124,6 +124,6 @@ internal sealed class MembershipChanger(
     {
         if (member == state.Id) return host.Stamp;
         NodeIdentity directory = followers.Find(member)?.Identity ?? NodeIdentity.None;
-        return new DirectoryStamp(directory, state.Gate.LifeOf(member, directory), HistoryId.None);
+        return new DirectoryStamp(directory, state.Gate.IncarnationOf(member, directory), HistoryId.None);
     }
 }

@@ -124,7 +124,7 @@ public sealed partial class RaftNode
         _state.AdvanceTo(now);
         OnHistoryHeard(from, sender.History);
         bool isAnswer = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
-        Incarnation before = Role == Role.Leader ? Gate.LifeOf(from, sender.Directory) : Incarnation.None;
+        Incarnation before = Role == Role.Leader ? Gate.IncarnationOf(from, sender.Directory) : Incarnation.None;
         SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
         if (verdict != SenderVerdict.Admitted)
         {
@@ -140,7 +140,7 @@ public sealed partial class RaftNode
     {
         if (verdict == SenderVerdict.EarlierLife && kind != MessageKind.IdentityNotice)
         {
-            Incarnation heard = Gate.LifeOf(from, sender.Directory);
+            Incarnation heard = Gate.IncarnationOf(from, sender.Directory);
             Incarnation life = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
             Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, life, _state.Committed));
 
@@ -153,7 +153,7 @@ public sealed partial class RaftNode
         else if (verdict == SenderVerdict.LifeBeforeGoesOn)
         {
             // Entries that the previous incarnation acknowledged may be gone. If that incarnation is still running, it will acknowledge them again.
-            if (_leadership is not null && Gate.TryRecordNextLife(from, sender)) _leadership.Standing.OnForked(from);
+            if (_leadership is not null && Gate.TryRecordNextIncarnation(from, sender)) _leadership.Standing.OnForked(from);
         }
         else if (verdict == SenderVerdict.OtherDirectory)
         {
@@ -236,7 +236,7 @@ public sealed partial class RaftNode
     {
         if (voter == Id) return Stamp;
         NodeIdentity directory = _election.DirectoryOf(voter);
-        return new DirectoryStamp(directory, Gate.LifeOf(voter, directory), HistoryId.None);
+        return new DirectoryStamp(directory, Gate.IncarnationOf(voter, directory), HistoryId.None);
     }
 
     /// <summary>

@@ -38,7 +38,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (world.IsSettled || branch != world.States || world.LeaderOr(-1) is not (>= 0 and var leader)) return;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!node.ShowsLife(world.Queue.Now) || node.IsInPass || node.IsStopping || node.IsEstranged) continue;
+            if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.IsEstranged) continue;
             if (node.Node!.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {

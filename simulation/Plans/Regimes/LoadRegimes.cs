@@ -39,7 +39,7 @@ internal static class LoadRegimes
     /// Makes processes restart immediately and crash again soon, and machines lose power during startup, while clients keep using followers. Each incarnation
     /// then encounters what the previous one left on the disk or in the network.
     /// </summary>
-    public static RunPlan ShortLives(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
+    public static RunPlan FrequentRestarts(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
     {
         SafetyPhase = plan.SafetyPhase * 1.5,
         Node = plan.Node with { Raft = plan.Node.Raft with { AppendEntriesMax = (int)random.Between(1, 3) } },

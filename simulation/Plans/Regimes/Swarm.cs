@@ -51,7 +51,7 @@ internal static class Swarm
             < 9 => LeadershipRegimes.MovingLeaders(plan, ref random),
             < 12 => LeadershipRegimes.LeasesAtTheEdge(plan, ref random),
             < 13 => LoadRegimes.Crowd(plan, scale, ref random),
-            < 16 => LoadRegimes.ShortLives(plan, scale, ref random),
+            < 16 => LoadRegimes.FrequentRestarts(plan, scale, ref random),
             16 => LoadRegimes.Lockstep(plan, scale, ref random),
             17 => CorruptionFaultProfiles.LeaveGaps(plan, scale, ref random),
             _ => plan,

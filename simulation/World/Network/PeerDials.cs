@@ -29,7 +29,7 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     }
 
     /// <summary>Returns the incarnation with which a peer responds, or none if it does not respond.</summary>
-    public Incarnation LifeAt(SimulatedNode node, int peer)
+    public Incarnation IncarnationAt(SimulatedNode node, int peer)
     {
         ref Connection connection = ref _connections[node.Position, peer];
         SimulatedNode other = world.Nodes[peer];
@@ -47,7 +47,7 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     }
 
     private bool IsOpen(SimulatedNode node, SimulatedNode peer) =>
-        peer.ShowsLife(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position)
+        peer.IsResponsiveAt(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position)
         && world.Addresses.Reaches(node.Position, peer.Position);
 
     /// <param name="Life">The one-based number of the peer process that responded, or 0 if there is no connection.</param>

@@ -142,7 +142,7 @@ internal sealed partial class SimulatedNode
     public TimeSpan PausedUntil { get; set; }
 
     /// <summary>Returns whether the process is running, and will not be paused at the given time.</summary>
-    public bool ShowsLife(TimeSpan at) => Node is not null && PausedUntil <= at;
+    public bool IsResponsiveAt(TimeSpan at) => Node is not null && PausedUntil <= at;
 
     /// <summary>Whether the node may be missing acknowledged data, whether or not it has found out yet.</summary>
     public bool IsIncomplete => _hasLostPower || Durable.IsIncomplete || Durable.SaysRecovering;

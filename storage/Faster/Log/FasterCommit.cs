@@ -32,7 +32,7 @@ internal sealed record FasterCommit
     public RecoveryReason Recovery { get; init; }
 
     /// <summary>The number of the directory's incarnation in which the commit was written, or 0 if it is unknown.</summary>
-    public uint Life { get; init; }
+    public uint IncarnationNumber { get; init; }
 
     /// <summary>The data directory that the log belongs to, or none if an earlier version wrote the commit.</summary>
     public NodeIdentity Owner { get; init; }
@@ -94,7 +94,7 @@ internal sealed record FasterCommit
         Metadata.CopyTo(target[FixedBytes..]);
         BinaryPrimitives.WriteInt64LittleEndian(target[DroppedOffset..], DroppedBefore);
         BinaryPrimitives.WriteUInt64LittleEndian(target[OwnerOffset..], Owner.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(target[LifeOffset..], Life);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[LifeOffset..], IncarnationNumber);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], Crc32C.Compute(target[12..Bytes]));
     }
 
@@ -116,7 +116,7 @@ internal sealed record FasterCommit
             Recovery = (RecoveryReason)BinaryPrimitives.ReadInt32LittleEndian(source[84..]),
             DroppedBefore = BinaryPrimitives.ReadInt64LittleEndian(source[DroppedOffset..]),
             Owner = new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(source[OwnerOffset..])),
-            Life = BinaryPrimitives.ReadUInt32LittleEndian(source[LifeOffset..]),
+            IncarnationNumber = BinaryPrimitives.ReadUInt32LittleEndian(source[LifeOffset..]),
             Metadata = source.Slice(FixedBytes, metadataBytes).ToArray(),
         };
     }

@@ -33,7 +33,7 @@ public sealed partial class FasterLogStorage
         _commits = isMade ? CommitFile.Open(_disk) : CommitFile.Create(_disk, FirstCommit());
         FasterCommit commit = _commits.Newest;
         CheckOwner(commit);
-        if (commit.Life > 0 && commit.Life < _options.LifeKnown) commit = commit with { Recovery = RecoveryReason.Superseded };
+        if (commit.IncarnationNumber > 0 && commit.IncarnationNumber < _options.LifeKnown) commit = commit with { Recovery = RecoveryReason.Superseded };
         CheckFiles(commit);
         var replay = new FasterReplay(commit, _options.KeepEntry);
         using (var pages = new FasterLogPages(_disk, Prefix, commit)) replay.Run(pages);
@@ -59,7 +59,7 @@ public sealed partial class FasterLogStorage
     private FasterCommit FirstCommit() => new()
     {
         Sequence = 1,
-        Life = _options.Life,
+        IncarnationNumber = _options.Life,
         Owner = _options.Owner,
         HardState = default,
         Extent = LogExtent.New,
@@ -123,7 +123,7 @@ public sealed partial class FasterLogStorage
         _firstPlace = replay.Entries.Count > 0 ? replay.Entries[0].Index : 1;
         _commits!.Renew(_disk, commit with
         {
-            Life = _options.Life,
+            IncarnationNumber = _options.Life,
             Owner = _options.Owner.IsNone ? commit.Owner : _options.Owner,
             DroppedBefore = _dropped.Before,
         });

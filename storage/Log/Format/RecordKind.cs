@@ -20,7 +20,7 @@ internal enum RecordKind : byte
     /// <summary>The entries before the index are no longer needed, nor are the segments before the given one.</summary>
     Drop = 5,
 
-    /// <summary>The node's durability mode and recovery reason from this record on. See <see cref="LogLife"/>.</summary>
+    /// <summary>The node's durability mode and recovery reason from this record on. See <see cref="LogIncarnation"/>.</summary>
     Life = 6,
 
     /// <summary>

@@ -25,7 +25,7 @@ namespace DEngine.Storage.Wal.Format;
 /// </param>
 /// <param name="IsRecycled">Whether the file still holds records from its previous use after the records of this segment.</param>
 internal readonly record struct SegmentHeader(
-    long Sequence, long NextIndex, HardState HardState, uint PreviousChecksum, long PreviousEnd, LogLife Life, bool IsRecycled,
+    long Sequence, long NextIndex, HardState HardState, uint PreviousChecksum, long PreviousEnd, LogIncarnation Life, bool IsRecycled,
     NodeIdentity Owner = default, long GuessedAt = 0)
 {
     /// <summary>One sector, so that a power loss while a recycled file gets its header leaves the old one or the new one.</summary>
@@ -76,7 +76,7 @@ internal readonly record struct SegmentHeader(
             new HardState(BinaryPrimitives.ReadInt64LittleEndian(bytes[32..]), votedFor),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[44..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[48..]),
-            new LogLife(BinaryPrimitives.ReadInt64LittleEndian(bytes[64..]), (RecoveryReason)bytes[60]),
+            new LogIncarnation(BinaryPrimitives.ReadInt64LittleEndian(bytes[64..]), (RecoveryReason)bytes[60]),
             (BinaryPrimitives.ReadUInt32LittleEndian(bytes[56..]) & RecycledFlag) != 0,
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[72..])),
 

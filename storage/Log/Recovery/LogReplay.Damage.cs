@@ -327,7 +327,7 @@ internal sealed partial class LogReplay
     /// Handles a record that the node has begun a new incarnation, or again holds everything that was lost when the record was written. Unreadable data that
     /// was not marked as lost by then has been corrupted since (Y2).
     /// </summary>
-    private void OnLife(LogLife life, LogAddress at)
+    private void OnLife(LogIncarnation life, LogAddress at)
     {
         if (life.Recovery == RecoveryReason.None) _entries.EndFill();
         if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
@@ -335,13 +335,13 @@ internal sealed partial class LogReplay
         {
             // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the
             // gap.
-            _entries.BeginLife(_extent.First);
+            _entries.BeginIncarnation(_extent.First);
         }
         else if (IsDamaged && at.Packed >= _damagedAt)
         {
             // From here on, the log consisted of what the node had been given at startup: the entries before the first gap (damage-before-everything.scenario).
             _entries.ForgetBehindGap(_extent.First);
-            _entries.BeginLife(_extent.First);
+            _entries.BeginIncarnation(_extent.First);
             TakeSound();
             _isBehindDamage = false;
             if (life.Recovery == RecoveryReason.None)

@@ -48,7 +48,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     public HardState HardState { get; private set; }
 
     /// <summary>The durability mode and recovery reason of the node that wrote the log.</summary>
-    public LogLife Life { get; private set; }
+    public LogIncarnation Life { get; private set; }
 
     /// <summary>The checksum of the last accepted record.</summary>
     public uint Chain { get; private set; }
@@ -225,7 +225,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 Fill(EntryOf(record, payload));
                 break;
             case RecordKind.Life:
-                OnLife(new LogLife(record.Index, (RecoveryReason)record.Term), address);
+                OnLife(new LogIncarnation(record.Index, (RecoveryReason)record.Term), address);
                 break;
             default:
                 Invariant.Broken($"record kind {record.Kind} passed the header's check");

@@ -104,7 +104,7 @@ internal sealed class SparseLog
 
     /// <summary>Records that the node has read its log, and continues with the entries before the first gap.</summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public void BeginLife(long first)
+    public void BeginIncarnation(long first)
     {
         Settle();
         if (IsSeen) (_from, _last) = (first, first + CountSound(first) - 1);

@@ -45,7 +45,7 @@ public sealed class PeerGateTests
         if (wasHeard) Judge(StampOf(2), at: 5000);
         SenderVerdict verdict = Judge(StampOf(2, life: 3), 5000 + silentMs, answering, hasLeader);
         Assert.Equal(isBelieved ? SenderVerdict.Admitted : SenderVerdict.LifeBeforeGoesOn, verdict);
-        Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.LifeOf(N2, DirectoryOf(2)));
+        Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
     }
 
     [Fact]
@@ -77,18 +77,18 @@ public sealed class PeerGateTests
         Assert.Equal(1, _gate.Changes);
         Judge(StampOf(2) with { Address = "moved:1" });
         Assert.Equal((2, "moved:1"), (_gate.Changes, _gate.StampOf(N2).Address));
-        Assert.Equal(Incarnation.None, _gate.LifeOf(N2, OtherDirectory));
-        Assert.Equal(Incarnation.None, _gate.LifeOf(N3, DirectoryOf(2)));
+        Assert.Equal(Incarnation.None, _gate.IncarnationOf(N2, OtherDirectory));
+        Assert.Equal(Incarnation.None, _gate.IncarnationOf(N3, DirectoryOf(2)));
     }
 
     [Fact]
     public void A_next_life_is_news_once_and_again_after_the_life_before_has_spoken()
     {
-        Assert.True(_gate.TryRecordNextLife(N2, StampOf(2, life: 3)));
-        Assert.False(_gate.TryRecordNextLife(N2, StampOf(2, life: 3)));
-        Assert.True(_gate.TryRecordNextLife(N2, StampOf(2, life: 4)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
+        Assert.False(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
         Judge(StampOf(2));
-        Assert.True(_gate.TryRecordNextLife(N2, StampOf(2, life: 4)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
     }
 
     [Fact]

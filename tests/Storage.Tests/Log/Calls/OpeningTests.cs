@@ -122,7 +122,7 @@ public sealed class OpeningTests : IDisposable
     [Fact]
     public void A_recovering_log_of_which_only_a_later_segment_without_records_is_left_is_not_new()
     {
-        var header = new SegmentHeader(2, 1, default, 0, 600, new LogLife(0, RecoveryReason.Damaged), IsRecycled: false, default);
+        var header = new SegmentHeader(2, 1, default, 0, 600, new LogIncarnation(0, RecoveryReason.Damaged), IsRecycled: false, default);
         new SegmentFiles(Disk, LogHarness.Tiny).Create(header).Dispose();
         _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
         Assert.False(_bench.Open().IsNew);

@@ -39,7 +39,7 @@ public sealed class HardStatePlacesTests : IDisposable
         Assert.Equal(default, reader.Newest);
 
         (LogCompleteness, LogAddress, ulong, uint, bool, long) Fields() =>
-            (reader.Standing, reader.Reach, reader.Owner.Value, reader.Life, reader.Exists, reader.Committed);
+            (reader.Standing, reader.Reach, reader.Owner.Value, reader.IncarnationNumber, reader.Exists, reader.Committed);
     }
 
     [Fact]

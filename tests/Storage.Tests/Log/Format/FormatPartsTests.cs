@@ -14,7 +14,7 @@ public sealed class FormatPartsTests
     private static readonly LogAddress Start = LogAddress.At(1, 512);
 
     private static readonly SegmentHeader Header =
-        new(2, 3, new HardState(4, new NodeId(5)), 6, 7, new LogLife(8, RecoveryReason.Damaged), IsRecycled: true, new NodeIdentity(9), 10);
+        new(2, 3, new HardState(4, new NodeId(5)), 6, 7, new LogIncarnation(8, RecoveryReason.Damaged), IsRecycled: true, new NodeIdentity(9), 10);
 
     [Theory]
     [InlineData("wal-000000000000001a.log", true, false, false)]
@@ -44,9 +44,9 @@ public sealed class FormatPartsTests
     public void The_next_life_has_the_gravest_reason_to_recover(RecoveryReason before, long bootId, bool isDamaged, bool hasFailed, RecoveryReason next)
     {
         var options = new WriteAheadLogOptions { AcknowledgesUnsynced = true, BootId = 7 };
-        var life = new LogLife(bootId, before);
-        Assert.Equal(new LogLife(7, next), life.Next(options, isDamaged, hasFailed));
-        Assert.Equal(new LogLife(0, next), life.Next(options with { AcknowledgesUnsynced = false }, isDamaged, hasFailed));
+        var life = new LogIncarnation(bootId, before);
+        Assert.Equal(new LogIncarnation(7, next), life.Next(options, isDamaged, hasFailed));
+        Assert.Equal(new LogIncarnation(0, next), life.Next(options with { AcknowledgesUnsynced = false }, isDamaged, hasFailed));
     }
 
     [Fact]

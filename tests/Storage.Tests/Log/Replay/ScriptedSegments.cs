@@ -21,7 +21,7 @@ internal sealed class ScriptedSegments : IDisposable
     private readonly List<LostPlace> _places = [];
     private long _nextIndex = 1;
     private HardState _hardState;
-    private LogLife _life;
+    private LogIncarnation _life;
     private long _synced;
 
     public ScriptedSegments(string script)
@@ -99,7 +99,7 @@ internal sealed class ScriptedSegments : IDisposable
         if (kind is RecordKind.Entry or RecordKind.Restart) _nextIndex = index + 1;
         if (kind == RecordKind.Truncate) _nextIndex = index;
         if (kind == RecordKind.HardState) _hardState = new HardState(term, default);
-        if (kind == RecordKind.Life) _life = new LogLife(0, (RecoveryReason)term);
+        if (kind == RecordKind.Life) _life = new LogIncarnation(0, (RecoveryReason)term);
         if (step[0] != '~') _synced = End.Packed;
         var record = new RecordHeader(0, Chain, 0, kind, 0, index, term, _synced);
         byte[] bytes = new byte[RecordHeader.Bytes];

@@ -152,7 +152,7 @@ public sealed class SparseLogTests
                 ["?" or "unseen"] => () => log.IsSeen = false,
                 ["seen"] => () => log.IsSeen = true,
                 ["end"] => log.EndFill,
-                ["life"] => () => log.BeginLife(1),
+                ["life"] => () => log.BeginIncarnation(1),
                 ["forget"] => () => log.ForgetBehindGap(1),
                 ["keep"] => log.KeepEmptied,
                 ["well"] => log.ForgetPieces,

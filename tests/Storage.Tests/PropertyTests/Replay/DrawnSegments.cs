@@ -139,7 +139,7 @@ internal sealed class DrawnSegments
 
     private void Live(RecoveryReason recovery)
     {
-        var life = new LogLife(_dice.Below(2), recovery);
+        var life = new LogIncarnation(_dice.Below(2), recovery);
         Add(RecordKind.Life, LogBytes.Note(life.BootId, (long)recovery), _state with { Life = life });
     }
 

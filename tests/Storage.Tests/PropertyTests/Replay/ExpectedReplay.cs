@@ -79,7 +79,7 @@ internal sealed class ExpectedReplay
 
     public HardState Vote { get; private set; }
 
-    public LogLife Life { get; private set; }
+    public LogIncarnation Life { get; private set; }
 
     public long End { get; private set; }
 
@@ -265,7 +265,7 @@ internal sealed class ExpectedReplay
     }
 
     /// <summary>The end of a recovery makes up for the damage that the node knew of, and for no other (Y2).</summary>
-    private void TakeLife(LogLife life, long address)
+    private void TakeLife(LogIncarnation life, long address)
     {
         Life = life;
         if (Damages.Count > 0 && address >= _knownFrom) IsBehindDamage = false;

@@ -59,7 +59,7 @@ internal static class FormatProperty
     {
         var header = new SegmentHeader(
             dice.Bits(), dice.Bits(), new HardState(dice.Bits(), new NodeId((uint)dice.Bits())), (uint)dice.Bits(), dice.Bits(),
-            new LogLife(dice.Bits(), (RecoveryReason)dice.Below(4)), dice.Chance(0.5), new NodeIdentity((ulong)dice.Bits()), dice.OneOf(0, dice.Bits()));
+            new LogIncarnation(dice.Bits(), (RecoveryReason)dice.Below(4)), dice.Chance(0.5), new NodeIdentity((ulong)dice.Bits()), dice.OneOf(0, dice.Bits()));
         byte[] bytes = dice.Bytes(LogBytes.SectorBytes);
         header.Write(bytes);
         Holds(bytes.AsSpan().SequenceEqual(LogBytes.Header(header)));
@@ -108,7 +108,7 @@ internal static class FormatProperty
         HardState one = new(dice.Below(3), new NodeId((uint)dice.Below(3))), other = new(dice.Below(3), new NodeId((uint)dice.Below(3)));
         Holds(one.IsOlderThan(other) == (2 * one.Term) + Math.Sign((int)one.VotedFor.Value) < (2 * other.Term) + Math.Sign((int)other.VotedFor.Value));
 
-        var life = new LogLife(dice.Below(3), (RecoveryReason)dice.Below(4));
+        var life = new LogIncarnation(dice.Below(3), (RecoveryReason)dice.Below(4));
         var options = new WriteAheadLogOptions { BootId = dice.Between(1, 2), AcknowledgesUnsynced = dice.Chance(0.5) };
         (bool isDamaged, bool hasFailed) = (dice.Chance(0.3), dice.Chance(0.5));
         bool isCacheKept = life.BootId == options.BootId && !hasFailed;

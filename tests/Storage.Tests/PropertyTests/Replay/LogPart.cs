@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.PropertyTests.Replay;
 /// <param name="RestsBefore">Entries before this index have been given up for a snapshot.</param>
 /// <param name="Vote">Term and vote.</param>
 /// <param name="Life">How the node lived.</param>
-internal sealed record WriterState(Entry[] Entries, long Next, long RestsBefore, HardState Vote, LogLife Life);
+internal sealed record WriterState(Entry[] Entries, long Next, long RestsBefore, HardState Vote, LogIncarnation Life);
 
 /// <summary>A header or a record of a drawn log: as it was written, and as the disk shows it.</summary>
 internal sealed class LogPart(long address, byte[] written, WriterState after)

@@ -54,7 +54,7 @@ internal sealed class EngineStorage : IDisposable
             OnLoading = (done, total) => services.Progress?.Report(StartStage.ReadsPages, done, total),
         };
         IStateMachine? store = MakeStore(options, memory, _pages);
-        Life = life;
+        Incarnation = life;
         Log = log;
         Snapshots = new PagedSnapshots(new SnapshotFiles(disk), _pages, store as PagedStore);
         Description = description;
@@ -79,7 +79,7 @@ internal sealed class EngineStorage : IDisposable
     public HostedMachines Machines { get; }
 
     /// <summary>The data directory's identity and current incarnation.</summary>
-    public DirectoryLife Life { get; }
+    public DirectoryLife Incarnation { get; }
 
     /// <summary>Returns what has happened to the data directory while the node was running, or null if it is intact. Thread-safe, but blocks.</summary>
     public string? FindFault() => (_disk as RealDisk)?.FindFault();
@@ -133,7 +133,7 @@ internal sealed class EngineStorage : IDisposable
             };
             NodeRecovery found = NodeRecovery.Read(reader, storage.Log, storage.Snapshots, IsOnlyVoter(options.Cluster));
             services.Progress?.Report(StartStage.InstallsState, 0, 0);
-            storage.Recovery = storage.Life.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
+            storage.Recovery = storage.Incarnation.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
             if (services.OwnsProcess && storage._pages is not null) ReturnGarbage();
             return storage;
         }
@@ -165,7 +165,7 @@ internal sealed class EngineStorage : IDisposable
     /// <exception cref="IOException">The device failed.</exception>
     public void RememberPromises()
     {
-        TimeSpan before = TimeSpan.FromMilliseconds(Life.ProtectedMs);
+        TimeSpan before = TimeSpan.FromMilliseconds(Incarnation.ProtectedMs);
         TimeSpan binding = _sinceOpened.Elapsed < before && before > _protection ? before : _protection;
         if (binding == _remembered) return;
         DirectoryIdentity.OnLogOpened(_disk, (uint)binding.TotalMilliseconds);
@@ -178,7 +178,7 @@ internal sealed class EngineStorage : IDisposable
     /// </summary>
     public bool OnAuthenticationRule(AuthRequirement logins)
     {
-        bool isNews = logins != (_logins?.Value ?? Life.Logins);
+        bool isNews = logins != (_logins?.Value ?? Incarnation.Logins);
         if (isNews) _logins = new(logins);
         return isNews;
     }

@@ -95,7 +95,7 @@ internal sealed class NodeBuilder
         TransportOptions transport = EngineSettings.ToTransport(Options) with { Tls = tls?.Dialing };
         HandshakeIdentity identity = EngineSettings.ToIdentity(Options, transport);
         Membership listed = EngineSettings.ToInitialMembers(Options);
-        var membersLog = new MembersLog(identity.Node, _storage.Life.Directory, listed, _storage.Recovery.Members, _loggers)
+        var membersLog = new MembersLog(identity.Node, _storage.Incarnation.Directory, listed, _storage.Recovery.Members, _loggers)
         {
             IsMemFirst = Options.Persistence.Strategy == PersistenceStrategy.MemFirst,
         };
@@ -177,7 +177,7 @@ internal sealed class NodeBuilder
         node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
         if (_storage.Machines.Named.Any(static named => named.Durable is not null))
             node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };
-        NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Life.Stamp) with { OnApplying = Services.Progress!.OnApplying };
+        NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Incarnation.Stamp) with { OnApplying = Services.Progress!.OnApplying };
         var disk = new DiskReports(_context, _slowDisk);
         var ports = new NodeLoopPorts(
             _network.Value, _storage.Log, _storage.Snapshots, observer, _context.Clock, _fatal.Report, disk.OnSyncTimed, disk.OnScrubbed, SetDirectory);

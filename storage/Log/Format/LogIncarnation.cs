@@ -8,7 +8,7 @@ namespace DEngine.Storage.Wal.Format;
 /// </summary>
 /// <param name="BootId">Identifies one boot of the machine, or is 0 if every acknowledged entry is synced.</param>
 /// <param name="Recovery">Why the node was recovering.</param>
-internal readonly record struct LogLife(long BootId, RecoveryReason Recovery)
+internal readonly record struct LogIncarnation(long BootId, RecoveryReason Recovery)
 {
     /// <summary>Whether entries are acknowledged before they are synced.</summary>
     public bool AcknowledgesUnsynced => BootId != 0;
@@ -17,14 +17,14 @@ internal readonly record struct LogLife(long BootId, RecoveryReason Recovery)
     /// <param name="options">The options of the new incarnation.</param>
     /// <param name="isDamaged">Whether a part of the log cannot be read.</param>
     /// <param name="hasFailed">Whether the device failed while entries were not synced.</param>
-    public LogLife Next(WriteAheadLogOptions options, bool isDamaged, bool hasFailed)
+    public LogIncarnation Next(WriteAheadLogOptions options, bool isDamaged, bool hasFailed)
     {
         bool isLost = AcknowledgesUnsynced && (BootId != options.BootId || hasFailed);
         RecoveryReason reason = Recovery == RecoveryReason.Superseded ? Recovery
             : isDamaged ? RecoveryReason.Damaged
             : Recovery == RecoveryReason.None && isLost ? RecoveryReason.UnsyncedLost
             : Recovery;
-        return new LogLife(options.AcknowledgesUnsynced ? options.BootId : 0, reason);
+        return new LogIncarnation(options.AcknowledgesUnsynced ? options.BootId : 0, reason);
     }
 
     public override string ToString()
