@@ -14,7 +14,7 @@ internal interface IValueReader
 }
 
 /// <summary>Specifies where a new long value is stored.</summary>
-internal enum ValuePlace
+internal enum ValueLocation
 {
     /// <summary>The value is not stored in a slab. It is only passed to <see cref="IValueStore.OnAdded"/>.</summary>
     Elsewhere,
@@ -29,7 +29,7 @@ internal enum ValuePlace
 /// <summary>Stores long values. This is the only difference between the in-memory, paged and FASTER stores.</summary>
 internal interface IValueStore : IValueReader
 {
-    ValuePlace Place => ValuePlace.Elsewhere;
+    ValueLocation Place => ValueLocation.Elsewhere;
 
     /// <summary>The memory limit of <see cref="RecentReads"/>, in bytes.</summary>
     long RecentBytesMax => 16 << 20;
@@ -53,7 +53,7 @@ internal sealed class MemoryValues : IValueStore
 {
     public static MemoryValues Instance { get; } = new();
 
-    public ValuePlace Place => ValuePlace.Slabs;
+    public ValueLocation Place => ValueLocation.Slabs;
 
     public ReadOnlyMemory<byte> Load(in Row row)
     {

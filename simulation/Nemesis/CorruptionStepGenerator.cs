@@ -38,7 +38,7 @@ internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world
         if (plan.Disk.Flush is null && random.Chance(0.1))
         {
             // The power loss also destroys the vote copy's record that the last entry was durable.
-            world.Perform(new DamageStep(node, PlaceRole.Entry, 0, CorruptionKind.Bit));
+            world.Perform(new DamageStep(node, RegionRole.Entry, 0, CorruptionKind.Bit));
             world.Perform(new CrashStep(node, Unsynced.Lost, down));
             return;
         }
@@ -53,7 +53,7 @@ internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world
             return;
         }
 
-        PlaceRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
+        RegionRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
         do
         {
             CorruptionKind harm = random.Chance(0.3) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);

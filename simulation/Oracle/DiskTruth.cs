@@ -51,13 +51,13 @@ internal sealed class DiskTruth
     }
 
     /// <summary>Headers and records, in the order in which they were written.</summary>
-    public List<DiskPlace> Log { get; } = [];
+    public List<DiskRegion> Log { get; } = [];
 
     /// <summary>The copies of term and vote.</summary>
-    public List<DiskPlace> Copies { get; } = [];
+    public List<DiskRegion> Copies { get; } = [];
 
     /// <summary>The regions of each snapshot, oldest snapshot first. A truncated snapshot has no end region.</summary>
-    public List<List<DiskPlace>> Snapshots { get; } = [];
+    public List<List<DiskRegion>> Snapshots { get; } = [];
 
     /// <summary>
     /// The address before which, according to some intact record, everything had been synced. Corruption before it cannot be mistaken for a torn write.
@@ -88,16 +88,16 @@ internal sealed class DiskTruth
     /// </summary>
     public bool IsReachLost { get; private set; }
 
-    public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
+    public IEnumerable<DiskRegion> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
     /// <summary>
     /// The regions in segments that the log has dropped. A dropped segment's file remains until the next startup if the directory had no space for a file name.
     /// </summary>
-    public IEnumerable<DiskPlace> Dropped
+    public IEnumerable<DiskRegion> Dropped
     {
         get
         {
-            long firstNeeded = Log.FindLast(place => place.Role == PlaceRole.Drop)?.Position.Term ?? 0;
+            long firstNeeded = Log.FindLast(place => place.Role == RegionRole.Drop)?.Position.Term ?? 0;
             return Log.TakeWhile(place => place.Address >> 32 < firstNeeded);
         }
     }
@@ -111,14 +111,14 @@ internal sealed class DiskTruth
     /// </summary>
     public bool IsLogCorrupted => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyCorrupted);
 
-    public bool IsLifeHurt => Log.Exists(place => place.Role == PlaceRole.Life && IsBeyondRepair(place));
+    public bool IsLifeHurt => Log.Exists(place => place.Role == RegionRole.Life && IsBeyondRepair(place));
 
     /// <summary>
     /// Whether a state can be built from the directory: either a snapshot is readable, or the log has never been based on a snapshot and its first entry is
     /// readable.
     /// </summary>
     public bool HasBeginning => ReadableSnapshot.Index > 0
-        || (Log.FindLast(ChangesBeginning) is { Role: PlaceRole.Entry } first && !IsBeyondRepair(first));
+        || (Log.FindLast(ChangesBeginning) is { Role: RegionRole.Entry } first && !IsBeyondRepair(first));
 
     public bool IsSnapshotCorrupted => Snapshots.Count > 0 && !IsReadable(Snapshots[^1]);
 
@@ -128,16 +128,16 @@ internal sealed class DiskTruth
     /// Returns whether the region's corruption exceeds what the storage guarantees to repair, which is one flipped bit in a header, a short record or a short
     /// chunk.
     /// </summary>
-    public bool IsBeyondRepair(DiskPlace place) => place.WrongBits > place.Role switch
+    public bool IsBeyondRepair(DiskRegion place) => place.WrongBits > place.Role switch
     {
-        PlaceRole.Header => 1,
-        PlaceRole.Copy => 0,
-        > PlaceRole.Copy => place.Length <= ShortChunkBytes ? 1 : 0,
+        RegionRole.Header => 1,
+        RegionRole.Copy => 0,
+        > RegionRole.Copy => place.Length <= ShortChunkBytes ? 1 : 0,
         _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
     /// <summary>Returns whether the region is a possibly torn record that makes <see cref="EndsInDoubt"/> true.</summary>
-    public bool IsInDoubt(DiskPlace place) => EndsInDoubt && MayBeTorn(place);
+    public bool IsInDoubt(DiskRegion place) => EndsInDoubt && MayBeTorn(place);
 
     /// <summary>
     /// Returns whether any segment contains a record of the entry with a valid checksum. Such a record may be missing from <see cref="Log"/>, which ends at a
@@ -163,23 +163,23 @@ internal sealed class DiskTruth
     {
         for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes)
         {
-            Copies.Add(file.Place(at, SectorBytes, PlaceRole.Copy, default));
+            Copies.Add(file.Place(at, SectorBytes, RegionRole.Copy, default));
             int second = at + (SectorBytes / 2);
             IsReachLost |= (IsHalfHit(at) && (IsHalfHit(second) || IsHalfTorn(second))) || (IsHalfTorn(at) && IsHalfHit(second));
         }
 
-        bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, PlaceRole.Copy, default).WrongBits > 0;
+        bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, RegionRole.Copy, default).WrongBits > 0;
         bool IsHalfTorn(int at) => file.U32(at + CopyCheckedBytes) != Crc32C.Compute(file.Bytes.AsSpan(at, CopyCheckedBytes));
     }
 
-    private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
+    private bool IsReadable(List<DiskRegion> snapshot) => snapshot[^1].Role == RegionRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
 
-    private static bool ChangesBeginning(DiskPlace place) =>
-        place.Role is PlaceRole.Drop or PlaceRole.Restart || ((place.HoldsEntry || place.Role == PlaceRole.Cut) && place.Position.Index <= 1);
+    private static bool ChangesBeginning(DiskRegion place) =>
+        place.Role is RegionRole.Drop or RegionRole.Restart || ((place.HoldsEntry || place.Role == RegionRole.Cut) && place.Position.Index <= 1);
 
     private static bool IsRecordOf(LogPosition entry, WrittenFile file, long address, int at) =>
         file.I64(at + 16) == entry.Index && file.I64(at + 24) == entry.Term && LengthOf(file.Bytes.AsSpan(at)) is var length && at + length <= file.Bytes.Length
-        && file.Place(at, 0, (PlaceRole)file.Bytes[at + 12], entry).HoldsEntry && HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at);
+        && file.Place(at, 0, (RegionRole)file.Bytes[at + 12], entry).HoldsEntry && HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at);
 
     private static long LengthOf(ReadOnlySpan<byte> record) => (RecordHeaderBytes + 7L + BitConverter.ToUInt32(record[8..])) & ~7;
 
@@ -188,7 +188,7 @@ internal sealed class DiskTruth
 
     private static bool CrossesSectors(int offset, long length) => (offset % SectorBytes) + length > SectorBytes;
 
-    private bool MayBeTorn(DiskPlace place) =>
+    private bool MayBeTorn(DiskRegion place) =>
         place.File == Log[^1].File && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length);
 
     private bool IsInDoubt(WrittenFile file, string name)
@@ -219,7 +219,7 @@ internal sealed class DiskTruth
 
         // A segment header records where the previous segment ends.
         if (file.I64(48) is > 0 and var end) Log.RemoveAll(place => place.Address >= address - (1L << 32) + end);
-        Log.Add(file.Place(0, SectorBytes, PlaceRole.Header, default) with { Address = address });
+        Log.Add(file.Place(0, SectorBytes, RegionRole.Header, default) with { Address = address });
 
         // A rebuilt header may not have the checksum that the first record is chained to, if that record has yet to be marked as lost.
         bool isGuess = (file.U32(56) & 2) != 0 && file.Bytes.Length >= SectorBytes + RecordHeaderBytes;
@@ -229,23 +229,23 @@ internal sealed class DiskTruth
             long length = LengthOf(file.Bytes.AsSpan(at));
             if (at + length > file.Bytes.Length || file.U32(at + 4) != chain) return;
             if (!HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at)) return;
-            var role = (PlaceRole)file.Bytes[at + 12];
-            DiskPlace record = file.Place(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
+            var role = (RegionRole)file.Bytes[at + 12];
+            DiskRegion record = file.Place(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
             Log.Add(record with { Address = address + at, FollowsLoss = IsBeyondRepair(Log[^1]) });
             if (record.WrongBits == 0) WitnessedBefore = Math.Max(WitnessedBefore, file.I64(at + 32));
-            chain = file.U32(role == PlaceRole.Lost ? at + 24 : at);
+            chain = file.U32(role == RegionRole.Lost ? at + 24 : at);
         }
     }
 
     private void ReadSnapshot(WrittenFile file, LogPosition last)
     {
-        List<DiskPlace> places = [file.Place(0, Math.Min(SnapshotHeaderBytes, file.Bytes.Length), PlaceRole.SnapshotHeader, last)];
+        List<DiskRegion> places = [file.Place(0, Math.Min(SnapshotHeaderBytes, file.Bytes.Length), RegionRole.SnapshotHeader, last)];
         Snapshots.Add(places);
-        for (int at = SnapshotHeaderBytes; at + ChunkHeaderBytes <= file.Bytes.Length && places[^1].Role != PlaceRole.SnapshotEnd; at += places[^1].Length)
+        for (int at = SnapshotHeaderBytes; at + ChunkHeaderBytes <= file.Bytes.Length && places[^1].Role != RegionRole.SnapshotEnd; at += places[^1].Length)
         {
             long length = (long)ChunkHeaderBytes + file.U32(at);
             if (at + length > file.Bytes.Length) return;
-            places.Add(file.Place(at, (int)length, file.U32(at + 4) == EndSection ? PlaceRole.SnapshotEnd : PlaceRole.SnapshotChunk, last));
+            places.Add(file.Place(at, (int)length, file.U32(at + 4) == EndSection ? RegionRole.SnapshotEnd : RegionRole.SnapshotChunk, last));
         }
     }
 
@@ -270,12 +270,12 @@ internal sealed class DiskTruth
 
         public long I64(int at) => BitConverter.ToInt64(Bytes, at);
 
-        public DiskPlace Place(int offset, int length, PlaceRole role, LogPosition position)
+        public DiskRegion Place(int offset, int length, RegionRole role, LogPosition position)
         {
             int wrong = 0;
             for (int at = offset + Bytes.AsSpan(offset, length).CommonPrefixLength(_shown.AsSpan(offset, length)); at < offset + length; at++)
                 wrong += BitOperations.PopCount((uint)(Bytes[at] ^ _shown[at]));
-            return new DiskPlace(_name, offset, length, role, position, wrong);
+            return new DiskRegion(_name, offset, length, role, position, wrong);
         }
     }
 }

@@ -93,7 +93,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
         if (isAsWritten && !hasRecord && !(past != PastHarm.None && before.HasRecordOf(found.Log.Last)))
             throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
-        IEnumerable<DiskPlace> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
+        IEnumerable<DiskRegion> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
         new StartupReportChecker(node, before, Harm, past).OnStarted(found, after);
     }
@@ -101,17 +101,17 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
     /// <summary>Returns the owed entries whose latest record is readable, and that no later record has dropped or replaced.</summary>
     private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
     {
-        var records = new Dictionary<long, DiskPlace>();
+        var records = new Dictionary<long, DiskRegion>();
         (long first, long last) = (0, 0);
-        foreach (DiskPlace place in before.Log)
+        foreach (DiskRegion place in before.Log)
         {
-            while (place.Role is PlaceRole.Entry or PlaceRole.Restart or PlaceRole.Cut && last >= place.Position.Index) records.Remove(last--);
+            while (place.Role is RegionRole.Entry or RegionRole.Restart or RegionRole.Cut && last >= place.Position.Index) records.Remove(last--);
             if (place.HoldsEntry) (records[place.Position.Index], last) = (place, Math.Max(last, place.Position.Index));
-            if (place.Role is PlaceRole.Drop or PlaceRole.Restart) first = Math.Max(first, place.Position.Index);
+            if (place.Role is RegionRole.Drop or RegionRole.Restart) first = Math.Max(first, place.Position.Index);
         }
 
         return owed.Where(entry =>
-            entry.Index >= first && records.TryGetValue(entry.Index, out DiskPlace? place) && place.Position == entry && !before.IsBeyondRepair(place));
+            entry.Index >= first && records.TryGetValue(entry.Index, out DiskRegion? place) && place.Position == entry && !before.IsBeyondRepair(place));
     }
 
     private bool IsSnapshotInLog(IReadOnlyList<LogPosition> owed)

@@ -54,8 +54,8 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHa
         foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is corrupted at offset (\d+)"))
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
-            DiskPlace? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
-            if (place is { WrongBits: 0, Role: not (PlaceRole.Lost or PlaceRole.Header) }) throw Wrong($"reports damage at {offset}, which is {place}");
+            DiskRegion? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
+            if (place is { WrongBits: 0, Role: not (RegionRole.Lost or RegionRole.Header) }) throw Wrong($"reports damage at {offset}, which is {place}");
         }
     }
 

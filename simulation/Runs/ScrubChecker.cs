@@ -65,13 +65,13 @@ internal static class ScrubChecker
         if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsCorrupted: false, Faults.HasFailedRead: false }) is not { } sound)
             return "";
         DiskTruth truth = sound.ReadTruth(sound.Disk);
-        DiskPlace[] ends =
+        DiskRegion[] ends =
         [
             .. truth.Log.Except(truth.Dropped).Where(place => !truth.IsBeyondRepair(place with { WrongBits = 1 }))
                 .GroupBy(place => place.File).SkipLast(1).Select(segment => segment.Last()),
         ];
-        foreach (DiskPlace end in ends) sound.FlipBit(end.File, end.Offset + end.Length - 1, 0);
-        DiskPlace? Left() => Array.Find(ends, end => sound.Disk.Exists(end.File) && sound.Disk.FlipsOf(end.File).Count > 0);
+        foreach (DiskRegion end in ends) sound.FlipBit(end.File, end.Offset + end.Length - 1, 0);
+        DiskRegion? Left() => Array.Find(ends, end => sound.Disk.Exists(end.File) && sound.Disk.FlipsOf(end.File).Count > 0);
         if (ends.Length == 0 || world.RunUntil(world.Queue.Now + bound, () => Left() is null)) return "";
         return $"SCRUB {sound.Id} does not find a flipped bit in {Left()!.File} within {bound.TotalSeconds:F3} s";
     }

@@ -245,9 +245,9 @@ public sealed partial class WriteAheadLog
     /// <summary>
     /// Marks the unreadable regions as lost, so that later corruption can be distinguished from them. By now, the log records that the node is recovering.
     /// </summary>
-    private void MarkLost(IReadOnlyList<LostPlace> places, LogAddress end)
+    private void MarkLost(IReadOnlyList<LostRegion> places, LogAddress end)
     {
-        foreach (LostPlace place in places)
+        foreach (LostRegion place in places)
         {
             byte[] bytes = new byte[place.Bytes];
             var header = new RecordHeader(

@@ -20,7 +20,7 @@ internal sealed class PageVolume : IValueStore
 
     public PageVolume(PageFiles files) => (_files, _pages, Cache) = (files, new PageList(files), new ValueCache(files.Options.CacheBytes));
 
-    public ValuePlace Place => ValuePlace.SlabsUntilEvicted;
+    public ValueLocation Place => ValueLocation.SlabsUntilEvicted;
 
     public long RecentBytesMax => _files.Options.CacheBytes / 2;
 

@@ -23,7 +23,7 @@ internal sealed class ScriptedWriter
 
     public PublishedRootCell<ExploredThreads> Cell { get; } = new();
 
-    public RowStore Rows { get; } = new(rowsMax: 3, ValuePlace.Elsewhere);
+    public RowStore Rows { get; } = new(rowsMax: 3, ValueLocation.Elsewhere);
 
     public ValueFiles Files { get; } = new();
 

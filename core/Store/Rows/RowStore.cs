@@ -10,7 +10,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <param name="rowsMax">The maximum number of rows in one slab.</param>
 /// <param name="place">Where long values are stored.</param>
 /// <param name="limits">The limits on the work of one cleaning.</param>
-internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits = default)
+internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limits = default)
 {
     /// <summary>
     /// One cleaning copies a fixed number of bytes, plus an amount proportional to the bytes dropped since the last cleaning, so that it keeps up with any
@@ -64,7 +64,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         long address = NextAddress++;
         if (_open?.Reaches(address) == false) Seal();
         if (_open is null) Table = Table.Append(_open = new Slab(address, _expected));
-        _open.Add(address, row, place == ValuePlace.Elsewhere ? null : _copies);
+        _open.Add(address, row, place == ValueLocation.Elsewhere ? null : _copies);
         if (_open.IsFull(rowsMax)) Seal();
         return address;
     }
@@ -85,7 +85,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
     public void Seal()
     {
         if (_open is not { } slab) return;
-        slab.Seal(sharesValues: place == ValuePlace.SlabsUntilEvicted);
+        slab.Seal(sharesValues: place == ValueLocation.SlabsUntilEvicted);
 
         // Size the next slab slightly larger than this one, so that under a steady load it neither grows nor is trimmed.
         (int rows, int rowBytes) = slab.Size;

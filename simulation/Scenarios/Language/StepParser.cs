@@ -423,7 +423,7 @@ internal sealed class StepParser(RunPlan plan)
 
     private static DamageStep ReadDamageByRole(int node, Words words)
     {
-        PlaceRole? role = words.Skip("First") ? null : ReadName<PlaceRole>(words);
+        RegionRole? role = words.Skip("First") ? null : ReadName<RegionRole>(words);
         int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;
         words.Expect("with");
         return new DamageStep(node, role, back, ReadName<CorruptionKind>(words));

@@ -12,18 +12,18 @@ internal static class AimedDamage
     /// Finds the targeted region. A record qualifies only if a later durable record says that it was synced, because the corruption would otherwise look like a
     /// torn write (docs/internals/wal-format.md).
     /// </summary>
-    public static DiskPlace? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
+    public static DiskRegion? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
     {
         DiskTruth durable = ReadDurable(disk, mendBytesMax);
         var truth = new DiskTruth(disk, mendBytesMax);
-        IEnumerable<DiskPlace> meant = step.Role is { } role
+        IEnumerable<DiskRegion> meant = step.Role is { } role
             ? truth.Places.Where(place => place.Role == role)
-            : truth.Log.Where((place, at) => place.Role != PlaceRole.Header && truth.Log[at - 1].Role == PlaceRole.Header);
-        DiskPlace[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.WitnessedBefore || IsNoTear(place)))];
+            : truth.Log.Where((place, at) => place.Role != RegionRole.Header && truth.Log[at - 1].Role == RegionRole.Header);
+        DiskRegion[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.WitnessedBefore || IsNoTear(place)))];
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
         // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.
-        bool IsNoTear(DiskPlace place) => step.Harm == CorruptionKind.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
+        bool IsNoTear(DiskRegion place) => step.Harm == CorruptionKind.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
     }
 
@@ -35,14 +35,14 @@ internal static class AimedDamage
     }
 
     /// <summary>Returns whether the region's bytes survive any power loss unchanged.</summary>
-    public static bool IsDurable(SimulatedDisk disk, DiskPlace place)
+    public static bool IsDurable(SimulatedDisk disk, DiskRegion place)
     {
         using SimulatedDisk synced = AfterPowerLoss(disk);
         return synced.Exists(place.File) && synced.Peek(place.File).Skip(place.Offset).Take(place.Length)
             .SequenceEqual(disk.Peek(place.File).Skip(place.Offset).Take(place.Length));
     }
 
-    public static void Apply(SimulatedDisk disk, DiskPlace place, CorruptionKind harm, ref DeterministicRandom random)
+    public static void Apply(SimulatedDisk disk, DiskRegion place, CorruptionKind harm, ref DeterministicRandom random)
     {
         byte[] content = disk.Peek(place.File);
 

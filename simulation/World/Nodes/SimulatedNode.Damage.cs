@@ -92,7 +92,7 @@ internal sealed partial class SimulatedNode
 
         // Flipped bits survive a power loss. If the power loss restored an older copy underneath them, the three copies would combine into a fourth one with a
         // valid checksum.
-        bool mayForge = step.Harm == CorruptionKind.Misdirected && place.Role == PlaceRole.Copy && !AimedDamage.IsDurable(Disk, place);
+        bool mayForge = step.Harm == CorruptionKind.Misdirected && place.Role == RegionRole.Copy && !AimedDamage.IsDurable(Disk, place);
         AimedDamage.Apply(Disk, place, mayForge ? CorruptionKind.Garbage : step.Harm, ref random);
         return true;
     }

@@ -28,7 +28,7 @@ public sealed partial class FasterLogStorage : ILogStorage
 
     private readonly IDisk _disk;
     private readonly FasterLogOptions _options;
-    private readonly List<EntryPlace> _places = [];
+    private readonly List<EntryLocation> _places = [];
     private long _firstPlace = 1;
     private LogExtent _extent = LogExtent.New;
     private LogExtent _extentBefore = LogExtent.New;
@@ -217,7 +217,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         uint chainBefore = _chain;
         int count = Math.Min(payload.Length, _fragmentBytesMax);
         long address = Enqueue(log, new FasterRecord(kind, entry.Kind, payload.Length, entry.Index, entry.Term, entry.Stamp), payload[..count]);
-        _places.Add(new EntryPlace(address, chainBefore));
+        _places.Add(new EntryLocation(address, chainBefore));
         for (payload = payload[count..]; !payload.IsEmpty; payload = payload[count..])
         {
             count = Math.Min(payload.Length, _fragmentBytesMax);

@@ -8,7 +8,7 @@ namespace DEngine.Storage.Faster.Log;
 /// <summary>The location of a live entry's record.</summary>
 /// <param name="Address">The address in FasterLog.</param>
 /// <param name="ChainBefore">Checksum of the record before it.</param>
-internal readonly record struct EntryPlace(long Address, uint ChainBefore);
+internal readonly record struct EntryLocation(long Address, uint ChainBefore);
 
 /// <summary>
 /// Replays the records of a commit, so that later records supersede earlier ones. It verifies every record, up to the last one of the commit.
@@ -18,7 +18,7 @@ internal readonly record struct EntryPlace(long Address, uint ChainBefore);
 internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keepEntry)
 {
     private readonly List<Entry> _entries = [];
-    private readonly List<EntryPlace> _places = [];
+    private readonly List<EntryLocation> _places = [];
     private LogExtent _extent = commit.ExtentBefore;
     private uint _chain = commit.ChainBefore;
     private byte[] _payload = [];
@@ -28,7 +28,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
     public IReadOnlyList<Entry> Entries => _entries;
 
     /// <summary>The location of each surviving entry.</summary>
-    public IReadOnlyList<EntryPlace> Places => _places;
+    public IReadOnlyList<EntryLocation> Places => _places;
 
     /// <param name="pages">The pages of the commit.</param>
     /// <exception cref="StorageDamagedException">A record is missing or is not what was written.</exception>
@@ -78,7 +78,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         _payload = record.PayloadBytes == 0 ? [] : GC.AllocateUninitializedArray<byte>(record.PayloadBytes);
         _missing = record.PayloadBytes;
         _entries.Add(new Entry(new LogPosition(record.Term, record.Index), record.EntryKind, _payload, record.Stamp));
-        _places.Add(new EntryPlace(address, _chain));
+        _places.Add(new EntryLocation(address, _chain));
     }
 
     private void Truncate(long from)

@@ -11,8 +11,8 @@ internal sealed partial class LogReplay
     private readonly List<ByteRepair> _repairs = [];
     private readonly List<SegmentHeader> _headers = [];
     private readonly List<SegmentHeader> _lostHeaders = [];
-    private readonly List<LostPlace> _lost = [];
-    private readonly List<(LostPlace Place, LogAddress End)> _marked = [];
+    private readonly List<LostRegion> _lost = [];
+    private readonly List<(LostRegion Place, LogAddress End)> _marked = [];
     private readonly List<(long Sequence, string Text)> _damages = [];
     private byte[] _repaired = [];
     private TailScan _behind;
@@ -31,7 +31,7 @@ internal sealed partial class LogReplay
     public IReadOnlyList<SegmentHeader> LostHeaders => _lostHeaders;
 
     /// <summary>The regions to mark as lost, once the log records that the node is recovering.</summary>
-    public IReadOnlyList<LostPlace> Lost => _lost;
+    public IReadOnlyList<LostRegion> Lost => _lost;
 
     /// <summary>Human-readable descriptions of each region that has become unreadable since the log was last complete.</summary>
     public IReadOnlyList<string> Damages => _damages.ConvertAll(damage => damage.Text);
@@ -178,7 +178,7 @@ internal sealed partial class LogReplay
 
         // A segment that has a successor was synced, even if corruption in the successor hides where it ends (D8).
         wasDurable |= !end.IsLast && _behind.HasRecords;
-        var place = new RecordPlace(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
+        var place = new RecordLocation(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
         {
             case RecordCorruption.Bit:
@@ -205,7 +205,7 @@ internal sealed partial class LogReplay
         if (isEntry) _behind = _behind with { HighestIndex = Math.Max(_behind.HighestIndex, record.Index) };
         ReportLost(address.Sequence, address.Offset, "the record is intact except for one bit");
         _damagedAt = long.MaxValue;
-        _lost.Add(new LostPlace(address, (int)record.Total, Chain, record.Checksum));
+        _lost.Add(new LostRegion(address, (int)record.Total, Chain, record.Checksum));
         Chain = record.Checksum;
         address = LogAddress.At(address.Sequence, address.Offset + record.Total);
     }
@@ -237,7 +237,7 @@ internal sealed partial class LogReplay
         _damagedAt = long.MaxValue;
         if (!isFound) address = LogAddress.At(bad.Sequence, Math.Max(end.Limit, bad.Offset + RecordHeader.Bytes));
         uint next = isFound ? record.PreviousChecksum : end.Checksum;
-        _lost.Add(new LostPlace(bad, (int)(address.Offset - bad.Offset), Chain, next));
+        _lost.Add(new LostRegion(bad, (int)(address.Offset - bad.Offset), Chain, next));
         Chain = next;
         return isFound;
     }
@@ -263,7 +263,7 @@ internal sealed partial class LogReplay
     private void MarkAgain()
     {
         if (!IsDamaged) return;
-        foreach ((LostPlace place, LogAddress end) in _marked)
+        foreach ((LostRegion place, LogAddress end) in _marked)
         {
             if (end.Packed > End.Packed && place.Address.Sequence >= FirstNeeded) _lost.Add(place);
         }
@@ -371,4 +371,4 @@ internal readonly record struct SegmentEnd(long Limit, uint Checksum, bool IsAtC
 /// <param name="Bytes">The distance to the next valid record, which is at least the size of a record.</param>
 /// <param name="Previous">Checksum of the record before it.</param>
 /// <param name="Next">The checksum to which the record after the region is chained.</param>
-internal readonly record struct LostPlace(LogAddress Address, int Bytes, uint Previous, uint Next);
+internal readonly record struct LostRegion(LogAddress Address, int Bytes, uint Previous, uint Next);

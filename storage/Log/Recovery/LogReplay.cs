@@ -217,7 +217,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
                 // Records that were written before this region was marked do not account for its corruption.
                 _damagedAt = Math.Max(_damagedAt, record.Index);
-                _marked.Add((new LostPlace(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
+                _marked.Add((new LostRegion(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
                 ReportLost(address.Sequence, address.Offset, "this data was previously marked as lost");
                 break;
             case RecordKind.Fill:

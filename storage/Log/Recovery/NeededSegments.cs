@@ -55,7 +55,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
             {
                 TailScan behind = TailScan.Run(reader, address, isRecycled);
                 bool wasDurable = !isLast || behind.IsDamage || address.Packed < reach.Packed;
-                var place = new RecordPlace(address, reader.Length, chain, !wasDurable, isRecycled, options.MendBytesMax);
+                var place = new RecordLocation(address, reader.Length, chain, !wasDurable, isRecycled, options.MendBytesMax);
                 RecordCorruption damage = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
                 if (damage == RecordCorruption.Unknown)
                 {

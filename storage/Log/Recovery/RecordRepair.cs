@@ -18,7 +18,7 @@ internal readonly record struct ByteRepair(long Sequence, long Offset, byte Valu
 /// <param name="MayBeTorn">Whether nothing shows yet that this location was ever synced.</param>
 /// <param name="IsRecycled">Whether the file is recycled, so that the parts that a torn write skips are not zeros.</param>
 /// <param name="RepairBytesMax">The size of the longest record that may be repaired.</param>
-internal readonly record struct RecordPlace(LogAddress Address, long End, uint Chain, bool MayBeTorn, bool IsRecycled, int RepairBytesMax);
+internal readonly record struct RecordLocation(LogAddress Address, long End, uint Chain, bool MayBeTorn, bool IsRecycled, int RepairBytesMax);
 
 /// <summary>What is known about a record that cannot be read as it is.</summary>
 internal enum RecordCorruption : byte
@@ -49,7 +49,7 @@ internal static class RecordRepair
     /// The repaired bytes of the record, which the caller owns. If the record may be torn, they are what the bytes would be after a repair.
     /// </param>
     /// <param name="repair">The byte to be written.</param>
-    public static RecordCorruption Examine(SegmentReader reader, in RecordPlace place, out byte[] record, out ByteRepair repair)
+    public static RecordCorruption Examine(SegmentReader reader, in RecordLocation place, out byte[] record, out ByteRepair repair)
     {
         LogAddress address = place.Address;
         record = [];
@@ -82,7 +82,7 @@ internal static class RecordRepair
     /// Reads a record with the given payload length, unless it is too long to repair. The longer a record is, the likelier it is that garbage looks like one
     /// flipped bit (D5, docs/internals/repair.md).
     /// </summary>
-    private static bool TryLength(SegmentReader reader, in RecordPlace place, int payloadLength, out byte[] record)
+    private static bool TryLength(SegmentReader reader, in RecordLocation place, int payloadLength, out byte[] record)
     {
         record = [];
         if (payloadLength < 0 || RecordHeader.TotalBytes(payloadLength) > place.RepairBytesMax) return false;
@@ -102,7 +102,7 @@ internal static class RecordRepair
         return found < 0 ? -1 : found + (ChecksumBytes * 8);
     }
 
-    private static RecordCorruption Accept(byte[] record, in RecordPlace place, long flip, out ByteRepair repair)
+    private static RecordCorruption Accept(byte[] record, in RecordLocation place, long flip, out ByteRepair repair)
     {
         LogAddress address = place.Address;
         int at = (int)(flip / 8);

@@ -111,7 +111,7 @@ public sealed class HeapPlanTests
     public void An_idle_connection_is_evicted_before_an_older_busy_one()
     {
         using Socket busy = new(SocketType.Stream, ProtocolType.Tcp), idle = new(SocketType.Stream, ProtocolType.Tcp);
-        Places places = new(10, rankOf: socket => (socket == busy ? ConnectionWork.Request : ConnectionWork.None, 0));
+        ConnectionSlots places = new(10, rankOf: socket => (socket == busy ? ConnectionWork.Request : ConnectionWork.None, 0));
         Assert.True(places.TryTake(busy) && places.TryTake(idle));
 
         Assert.True(places.TryEvict());

@@ -29,7 +29,7 @@ public sealed class PageCheckerTests
     public void A_value_that_has_left_memory_is_in_a_page()
     {
         var copies = new PageCopies(new SimulatedDisk());
-        var rows = new RowStore(rowsMax: 4, ValuePlace.Elsewhere);
+        var rows = new RowStore(rowsMax: 4, ValueLocation.Elsewhere);
         long address = rows.Add(new NewRow("x"u8, new byte[99], new RecordMetadata(1, 1, 1, 0), step: 0));
         Red("PAGE", "is in no page", () => copies.Load(rows.Table[address]));
     }

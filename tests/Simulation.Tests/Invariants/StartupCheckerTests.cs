@@ -38,7 +38,7 @@ public sealed class StartupCheckerTests : IDisposable
 
     private StartupChecker Judge => new(Node, Truth, PastHarm.None);
 
-    private DiskPlace Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
+    private DiskRegion Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
 
     public void Dispose() => _disk.Dispose();
 
@@ -126,7 +126,7 @@ public sealed class StartupCheckerTests : IDisposable
             }
         }
 
-        DiskPlace last = Truth.Log[^1];
+        DiskRegion last = Truth.Log[^1];
         Assert.False(Truth.EndsInDoubt);
         _disk.Poke(last.File, last.Offset + last.Length - 1, [bits]);
         Assert.Equal(isInDoubt, Truth.EndsInDoubt);
@@ -143,7 +143,7 @@ public sealed class StartupCheckerTests : IDisposable
         return NodeRecovery.Read(log, snapshots, new KeyValueStore(), new SessionOptions());
     }
 
-    private void Flip(DiskPlace place, int bits)
+    private void Flip(DiskRegion place, int bits)
     {
         for (int bit = 0; bit < bits; bit++) _disk.FlipBit(place.File, place.Offset + 20, bit);
     }

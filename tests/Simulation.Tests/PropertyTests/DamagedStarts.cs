@@ -60,7 +60,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
         if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
         DrawSegments(shortChance: 0.7, ref random);
-        DiskPlace? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
+        DiskRegion? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
         string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
         string file = files[random.Next(files.Length)];
         if (random.Chance(0.3)) end = null;
@@ -146,13 +146,13 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     {
         DiskTruth truth = Truth();
         long reach = truth.Copy is { } copy && random.Chance(0.5) ? copy.Reach : 0;
-        DiskPlace[] places = [.. truth.Places.Where(place => place.Length > 0 && IsDurable(place))];
+        DiskRegion[] places = [.. truth.Places.Where(place => place.Length > 0 && IsDurable(place))];
         if (places.Length == 0) return;
-        PlaceRole[] roles = [.. places.Select(place => place.Role).Distinct()];
+        RegionRole[] roles = [.. places.Select(place => place.Role).Distinct()];
         int at = -1;
         do
         {
-            PlaceRole role = roles[random.Next(roles.Length)];
+            RegionRole role = roles[random.Next(roles.Length)];
             int[] ofRole = [.. Enumerable.Range(0, places.Length).Where(i => places[i].Role == role)];
             at = at >= 0 && random.Chance(0.4) ? Math.Clamp(at + (int)random.Between(-2, 2), 0, places.Length - 1)
                 : random.Chance(0.4) ? ofRole[^1] : ofRole[random.Next(ofRole.Length)];
@@ -162,11 +162,11 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         }
         while (random.Chance(0.5));
 
-        bool IsDurable(DiskPlace place) => place.Role switch
+        bool IsDurable(DiskRegion place) => place.Role switch
         {
-            PlaceRole.Copy => reach == 0,
-            > PlaceRole.Copy => true,
-            PlaceRole.Header => place.Address + place.Length <= truth.WitnessedBefore,
+            RegionRole.Copy => reach == 0,
+            > RegionRole.Copy => true,
+            RegionRole.Header => place.Address + place.Length <= truth.WitnessedBefore,
             _ => place.Address + place.Length <= Math.Max(reach, truth.WitnessedBefore),
         };
     }
@@ -240,9 +240,9 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     private static bool HasPlainGap(DiskTruth truth)
     {
         if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
-        if (truth.Log.Exists(place => place.Role is PlaceRole.Cut or PlaceRole.Restart or PlaceRole.Lost or PlaceRole.Fill)) return false;
-        DiskPlace[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
-        DiskPlace[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];
+        if (truth.Log.Exists(place => place.Role is RegionRole.Cut or RegionRole.Restart or RegionRole.Lost or RegionRole.Fill)) return false;
+        DiskRegion[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
+        DiskRegion[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];
         return lost.Length > 0 && entries.Zip(entries.Skip(1)).All(pair => pair.Second.Position.Index == pair.First.Position.Index + 1)
             && Array.TrueForAll(lost, place => place is { HoldsEntry: true, WrongBits: > 1 } && place != entries[0] && place != entries[^1]
                 && place.Position.Index > truth.ReadableSnapshot.Index + 1);

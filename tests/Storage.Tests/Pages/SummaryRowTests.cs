@@ -76,7 +76,7 @@ public sealed class SummaryRowTests
     private static List<Row> Read(byte[] summary, int? slots = null)
     {
         var page = new Page(1, slots ?? ValueLengths.Length);
-        var slabs = new RowStore(rowsMax: 16, ValuePlace.Slabs);
+        var slabs = new RowStore(rowsMax: 16, ValueLocation.Slabs);
         List<Row> rows = [.. PageReader.Rows(summary, page.Number, page.Slots, slot => slot + 1)];
         foreach (Row row in rows)
         {

@@ -18,8 +18,8 @@ public sealed class MonitoringPort : IAsyncDisposable
     private readonly Listeners _listeners;
     private readonly Func<Socket, bool> _http;
     private readonly Action<Exception> _onFatal;
-    private readonly Places _waiting;
-    private readonly Places _served;
+    private readonly ConnectionSlots _waiting;
+    private readonly ConnectionSlots _served;
     private readonly Task _accepting;
 
     /// <summary>Starts accepting connections.</summary>
@@ -36,7 +36,7 @@ public sealed class MonitoringPort : IAsyncDisposable
     {
         (_listeners, _http, _onFatal) = (listeners, http, onFatal);
         int places = DescriptorLimit.Spare(DescriptorLimit.Read());
-        (_waiting, _served) = (new Places(places), new Places(places));
+        (_waiting, _served) = (new ConnectionSlots(places), new ConnectionSlots(places));
         _accepting = listeners.AcceptAsync(listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal));
     }
 

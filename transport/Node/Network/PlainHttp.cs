@@ -16,7 +16,7 @@ internal static class PlainHttp
         "This node is embedded in an application and has no HTTP API. Nothing was done. Enable the API with AddDEngineHttpApi() or WithHttpApi() from the "
         + "DEngine.AspNetCore package, or call the equivalent EmbeddedEngine method, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
-    public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {ConnectionPlaces.RejectionMessage}");
+    public static readonly ReadOnlyMemory<byte> NoConnectionSlot = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {PortConnectionSlots.RejectionMessage}");
 
     public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "The request headers are too large: the metrics port accepts at most 4 KiB. Omit cookies and tokens, which this port ignores.");

@@ -88,7 +88,7 @@ public sealed partial class TcpPort
         if (http is null) Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
         ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi
-            : PlainHttp.NoPlace;
+            : PlainHttp.NoConnectionSlot;
         await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
         return false;
     }

@@ -37,7 +37,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly Listeners _listeners;
     private readonly TcpPortServices _services;
     private readonly TransportOptions _options;
-    private readonly ConnectionPlaces _places;
+    private readonly PortConnectionSlots _places;
     private readonly DeletedUsers? _deletedUsers;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
@@ -72,7 +72,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         _clients = services.Clients?.Served();
         _options = options;
         HeapAccount? heap = services.Clients?.Loop?.Heap;
-        _places = new ConnectionPlaces(
+        _places = new PortConnectionSlots(
             options.ConnectionsMax, options.SparePlaces, static socket => ConnectionAuthentication.Of(socket)?.Owner ?? default,
             static socket => ConnectionAuthentication.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionAuthentication.Of(socket)?.Use,
             count => heap is null || heap.Set(HeapUse.Connections, (long)count * TransportOptions.ConnectionBytes) <= 0 || options.IsConnectionsMaxExplicit)
@@ -312,7 +312,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             return http(socket);
         }
 
-        await PlainHttp.RespondAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
+        await PlainHttp.RespondAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoConnectionSlot, head, deadline).ConfigureAwait(false);
         return false;
     }
 

@@ -144,7 +144,7 @@ public sealed class ReplayedDamageTests
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay(reach: log.End);
-        LostPlace[] expected = record < 0 ? [] : [log.Places[record]];
+        LostRegion[] expected = record < 0 ? [] : [log.Places[record]];
         Assert.Equal(expected, replay.Lost);
         Assert.Equal((log.End, log.Chain, false), (replay.End, replay.Chain, replay.IsTailLost));
     }

@@ -18,7 +18,7 @@ internal sealed class ScriptedSegments : IDisposable
 {
     private readonly List<SegmentHeader> _headers = [];
     private readonly List<Action<long>> _marks = [];
-    private readonly List<LostPlace> _places = [];
+    private readonly List<LostRegion> _places = [];
     private long _nextIndex = 1;
     private HardState _hardState;
     private LogIncarnation _life;
@@ -43,7 +43,7 @@ internal sealed class ScriptedSegments : IDisposable
     public uint Chain { get; private set; }
 
     /// <summary>Every record, as the place that it would be if it were lost.</summary>
-    public IReadOnlyList<LostPlace> Places => _places;
+    public IReadOnlyList<LostRegion> Places => _places;
 
     public IReadOnlyList<SegmentHeader> Headers => _headers;
 
@@ -103,7 +103,7 @@ internal sealed class ScriptedSegments : IDisposable
         if (step[0] != '~') _synced = End.Packed;
         var record = new RecordHeader(0, Chain, 0, kind, 0, index, term, _synced);
         byte[] bytes = new byte[RecordHeader.Bytes];
-        var place = new LostPlace(End, bytes.Length, Chain, record.Write(bytes, default, End));
+        var place = new LostRegion(End, bytes.Length, Chain, record.Write(bytes, default, End));
         if (step[^1] == '?') bytes.AsSpan(16, 8).Fill(0xA7);
         Write(End, bytes);
         if (step[^1] == '!') _marks.Add(end => MarkAsLost(record, place, end));
@@ -112,7 +112,7 @@ internal sealed class ScriptedSegments : IDisposable
         End = LogAddress.At(End.Sequence, End.Offset + bytes.Length);
     }
 
-    private void MarkAsLost(RecordHeader record, LostPlace place, long end)
+    private void MarkAsLost(RecordHeader record, LostRegion place, long end)
     {
         byte[] bytes = new byte[place.Bytes];
         (record with { Kind = RecordKind.Lost, Index = end, Term = place.Next }).Write(bytes, default, place.Address);

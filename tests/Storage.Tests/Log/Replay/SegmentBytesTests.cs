@@ -57,7 +57,7 @@ public sealed class SegmentBytesTests
     {
         using var file = new Bytes(1024);
         int total = file.Put(512, [1, 2, 3]);
-        RecordPlace place = Place(512) with { End = 512 + total, RepairBytesMax = total };
+        RecordLocation place = Place(512) with { End = 512 + total, RepairBytesMax = total };
         Assert.Equal(RecordCorruption.Unknown, Examine(file, place));
         file.Content[530] ^= 1;
         Assert.Equal(RecordCorruption.Bit, Examine(file, place));
@@ -145,9 +145,9 @@ public sealed class SegmentBytesTests
         Assert.Equal(expected, TailScan.Run(new SegmentReader(file, 1024), LogAddress.At(1, 512), isRecycled: true));
     }
 
-    private static RecordPlace Place(long offset) => new(LogAddress.At(1, offset), 2048, Chain, MayBeTorn: false, IsRecycled: false, 4096);
+    private static RecordLocation Place(long offset) => new(LogAddress.At(1, offset), 2048, Chain, MayBeTorn: false, IsRecycled: false, 4096);
 
-    private static RecordCorruption Examine(Bytes file, RecordPlace place) => RecordRepair.Examine(new SegmentReader(file, 1024), place, out _, out _);
+    private static RecordCorruption Examine(Bytes file, RecordLocation place) => RecordRepair.Examine(new SegmentReader(file, 1024), place, out _, out _);
 
     /// <summary>A file that is only read, and notes how much each read asks for.</summary>
     private sealed class Bytes(int length) : IDiskFile

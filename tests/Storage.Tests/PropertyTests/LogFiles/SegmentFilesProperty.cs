@@ -69,13 +69,13 @@ internal static class SegmentFilesProperty
             file.Sync();
         }
 
-        List<DiskPlace> entries = new DiskTruth(disk, Options.MendBytesMax).Log.FindAll(place => place.HoldsEntry);
-        DiskPlace forged = dice.Chance(0.3) ? entries[^1] : dice.Among(entries.FindAll(place => !needed.Contains(place.File)));
+        List<DiskRegion> entries = new DiskTruth(disk, Options.MendBytesMax).Log.FindAll(place => place.HoldsEntry);
+        DiskRegion forged = dice.Chance(0.3) ? entries[^1] : dice.Among(entries.FindAll(place => !needed.Contains(place.File)));
         byte[] bytes = disk.Peek(forged.File)[forged.Offset..(forged.Offset + forged.Length)];
         long index = forged.Position.Index + dice.Between(1, 9);
         LogBytes.Put(bytes, 16, 8, index);
         disk.Poke(forged.File, forged.Offset, LogBytes.Seal(bytes, forged.Address));
-        DiskPlace beforeDrop = entries[(int)covered - 1];
+        DiskRegion beforeDrop = entries[(int)covered - 1];
         for (int bit = dice.OneOf(0, 2, 2); bit > 0; bit--) disk.FlipBit(beforeDrop.File, beforeDrop.Offset + LogBytes.RecordBytes, bit);
 
         if (forged == entries[^1] && dice.Chance(0.5))

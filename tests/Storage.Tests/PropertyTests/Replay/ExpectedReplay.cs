@@ -56,7 +56,7 @@ internal sealed class ExpectedReplay
     public List<ByteRepair> Repairs { get; } = [];
 
     /// <summary>Places that are to be marked now for the first time.</summary>
-    public List<LostPlace> Lost { get; } = [];
+    public List<LostRegion> Lost { get; } = [];
 
     /// <summary>Headers that are made anew without loss.</summary>
     public List<LogPart> Rebuilt { get; } = [];
@@ -229,7 +229,7 @@ internal sealed class ExpectedReplay
 
     private void PassOver(long to, uint chain)
     {
-        Lost.Add(new LostPlace(LogAddress.Unpack(End), (int)(to - End), Chain, chain));
+        Lost.Add(new LostRegion(LogAddress.Unpack(End), (int)(to - End), Chain, chain));
         (End, Chain) = (to, chain);
     }
 

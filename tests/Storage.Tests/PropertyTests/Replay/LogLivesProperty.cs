@@ -86,9 +86,9 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     }
 
     /// <summary>Two flipped bits are never taken for one.</summary>
-    private List<DiskPlace> Damage(List<DiskPlace> places)
+    private List<DiskRegion> Damage(List<DiskRegion> places)
     {
-        List<DiskPlace> hit = [];
+        List<DiskRegion> hit = [];
         int at = places.Count;
         for (int count = places.Count < 2 ? 0 : dice.OneOf(0, 0, 0, 1, 1, 1, 2, 3); count > 0; count--)
         {
@@ -106,9 +106,9 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     private void Start(WriteAheadLog log)
     {
         var truth = new DiskTruth(disk, _options.MendBytesMax);
-        List<DiskPlace> places = truth.Log[truth.Dropped.Count()..];
+        List<DiskRegion> places = truth.Log[truth.Dropped.Count()..];
         bool losesSnapshot = _node.RestsBefore > 1 && !_wasDamaged && dice.Chance(0.1);
-        List<DiskPlace> lost = losesSnapshot ? [] : Damage(truth.Log).FindAll(places.Contains);
+        List<DiskRegion> lost = losesSnapshot ? [] : Damage(truth.Log).FindAll(places.Contains);
         LogPosition snapshot = losesSnapshot ? default : _node.Snapshot;
         List<Entry> entries = [];
         LogRecovery found = log.Open(entries.Add, snapshot);

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.PropertyTests.Replay;
 /// <param name="node">As it was then.</param>
 /// <param name="places">Of the segments that are needed.</param>
 /// <param name="lost">Those of them that are unreadable.</param>
-internal sealed class LogStartJudge(LoggingNode node, List<DiskPlace> places, List<DiskPlace> lost)
+internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, List<DiskRegion> lost)
 {
     /// <summary>Nothing that a start says is false, whatever is lost.</summary>
     /// <param name="found">What the log says.</param>
@@ -64,8 +64,8 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskPlace> places, Li
         }
 
         if (!isFirstDamage || isWhole) return;
-        List<DiskPlace> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
-        List<DiskPlace> sinceCut = behind[(behind.FindLastIndex(place => place.Role == PlaceRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
+        List<DiskRegion> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
+        List<DiskRegion> sinceCut = behind[(behind.FindLastIndex(place => place.Role == RegionRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
 
         // An entry of the snapshot's term follows it. That is not asked for where a replaced entry at the snapshot's index seems to contradict it.
         bool isContradicted = places.Exists(place => place.HoldsEntry && place.Position.Index == node.Snapshot.Index && place.Position != node.Snapshot);

@@ -84,9 +84,9 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
 
         // A mark that names an end beyond the present one is written again: what follows would count as older than the mark.
-        IEnumerable<LostPlace> stale = expected.Believed
+        IEnumerable<LostRegion> stale = expected.Believed
             .Where(part => part.Kind == RecordKind.Lost && part.Index > expected.End && part.Sequence >= expected.FirstNeeded)
-            .Select(part => new LostPlace(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
+            .Select(part => new LostRegion(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
         All(replay.Lost, expected.Lost.Concat(stale));
         All(replay.Repairs.OrderBy(repair => (repair.Sequence << 32) + repair.Offset), expected.Repairs);
 

@@ -62,9 +62,9 @@ internal static class Callers
     }
 
     /// <summary>Throws if <see cref="IsTurnedAway"/> is true for the request.</summary>
-    public static void DemandPlace(HttpContext context, NodeAuthentication? etcdLogins)
+    public static void DemandConnectionSlot(HttpContext context, NodeAuthentication? etcdLogins)
     {
-        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.RejectionMessage}");
+        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
     }
 
     /// <summary>

@@ -71,7 +71,7 @@ internal sealed class JsonGateway
             if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
         }
 
-        Callers.DemandPlace(context, _node.Handle.Parts?.Authentication);
+        Callers.DemandConnectionSlot(context, _node.Handle.Parts?.Authentication);
         return method.Serve(context);
     }
 

@@ -9,7 +9,7 @@ namespace DEngine.Network.Access;
 /// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides only how much of the node's capacity the connection
 /// may use. Each request is still authorized for its own caller. Thread-safe.
 /// </summary>
-internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, ConnectionPlaces places, DeletedUsers deletedUsers)
+internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, PortConnectionSlots places, DeletedUsers deletedUsers)
 {
     /// <summary>Maps each socket to its state, because the HTTP server is given nothing but the socket.</summary>
     private static readonly ConditionalWeakTable<Socket, ConnectionAuthentication> OfSocket = [];

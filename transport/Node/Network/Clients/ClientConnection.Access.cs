@@ -133,7 +133,7 @@ internal sealed partial class ClientConnection
     private async Task TurnAwayAsync(PendingCommand login)
     {
         while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
-        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.RejectionMessage), RequestOutcome.Overloaded);
+        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
         while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
         await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
         _answers.Close();

@@ -12,13 +12,13 @@ internal sealed class DeletedUsers : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly AccessGate _access;
-    private readonly ConnectionPlaces _places;
+    private readonly PortConnectionSlots _places;
     private readonly Timer _timer;
     private AccessState? _seen;
     private AccessState? _swept;
     private bool _isStarted;
 
-    public DeletedUsers(AccessGate access, ConnectionPlaces places) => (_access, _places, _timer) = (access, places, new Timer(_ => Look()));
+    public DeletedUsers(AccessGate access, PortConnectionSlots places) => (_access, _places, _timer) = (access, places, new Timer(_ => Look()));
 
     /// <summary>Starts the timer when a connection has first identified a user. A node without authentication never runs the timer.</summary>
     public void Start()

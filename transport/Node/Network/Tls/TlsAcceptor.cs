@@ -21,7 +21,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     /// <summary>The maximum number of handshakes that wait for the remote side. A further handshake closes the oldest one.</summary>
     private const int HandshakesMax = 1024;
 
-    private readonly Places _handshakes = new(HandshakesMax);
+    private readonly ConnectionSlots _handshakes = new(HandshakesMax);
 
     /// <summary>Whether clients must present a certificate. Peers always must.</summary>
     public bool RequiresCertificate { get; init; }

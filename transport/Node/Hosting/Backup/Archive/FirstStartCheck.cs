@@ -92,7 +92,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
     /// <returns>The file with the archive's latest state, or null if that state is not later or its lineage is exempt.</returns>
     private ArchiveFile? FindLater(FirstStart start, Func<ArchiveFile, bool> isIgnored)
     {
-        using IArchive archive = NodeArchive.OpenPlace(options.Backup.To!, services);
+        using IArchive archive = NodeArchive.OpenLocation(options.Backup.To!, services);
         ArchiveFile? last = archive.List("").Select(static item => ArchiveFile.TryParse(item.Name)).OfType<ArchiveFile>().Where(file => !isIgnored(file))
             .MaxBy(static file => (file.Last.DateMs, file.Last.Index));
         if (last is null || (last.Last.DateMs, last.Last.Index).CompareTo((start.DateMs, start.Revision)) <= 0) return null;

@@ -73,7 +73,7 @@ internal sealed partial class NodeArchive : IDisposable
     /// <returns>The archive, or null if the node has none configured.</returns>
     /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
     public static NodeArchive? Open(DEngineOptions options, EngineServices services, FirstStart? firstStart, ILogger log, Action<Exception> onFatal) =>
-        options.Backup.To is not { } location ? null : new NodeArchive(OpenPlace(location, services), options, log, onFatal)
+        options.Backup.To is not { } location ? null : new NodeArchive(OpenLocation(location, services), options, log, onFatal)
         {
             // A strict first start has already been checked.
             FirstStart = services.IsFirstStartStrict ? null : firstStart,
@@ -81,7 +81,7 @@ internal sealed partial class NodeArchive : IDisposable
         };
 
     /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
-    public static IArchive OpenPlace(string location, EngineServices services)
+    public static IArchive OpenLocation(string location, EngineServices services)
     {
         try
         {

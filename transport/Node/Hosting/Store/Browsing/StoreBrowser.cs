@@ -45,18 +45,18 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
     /// </summary>
     public Listing<LockRow> Locks(byte[] from)
     {
-        SortedList<ReadOnlyMemory<byte>, List<LockPlace>> first = new(KeyOrder);
-        foreach (LockPlace place in Contenders().Where(found => KeyOrder.Compare(found.Name, from) >= 0))
+        SortedList<ReadOnlyMemory<byte>, List<LockQueueEntry>> first = new(KeyOrder);
+        foreach (LockQueueEntry place in Contenders().Where(found => KeyOrder.Compare(found.Name, from) >= 0))
         {
-            if (first.TryGetValue(place.Name, out List<LockPlace>? queue)) queue.Add(place);
+            if (first.TryGetValue(place.Name, out List<LockQueueEntry>? queue)) queue.Add(place);
             else first.Add(place.Name, [place]);
             if (first.Count > RowsMax + 1) first.RemoveAt(RowsMax + 1);
         }
 
         return Cut(first.Select(queue =>
         {
-            LockPlace[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
-            (Row holder, int waiting) = (places[0].Record, LockPlace.WaitingIn(places));
+            LockQueueEntry[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
+            (Row holder, int waiting) = (places[0].Record, LockQueueEntry.WaitingIn(places));
             LeaseInfo times = root.Leases.Find(holder.Lease)!.ToInfo(root.Header.Clock);
             return new LockRow(queue.Key, RowOf(holder), holder.CreateRevision, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
         }), RowsMax);
@@ -102,7 +102,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
         }
     }
 
-    private IEnumerable<LockPlace> Contenders()
+    private IEnumerable<LockQueueEntry> Contenders()
     {
         foreach (LeaseRecord lease in root.Leases.Where(static lease => !lease.IsImplicit))
         {
@@ -112,7 +112,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
                 if (!rights.MayRead(key.AsSpan()) || TreeReader.Find(root.Tree, key) is not { } record) continue;
 
                 // The caller must be allowed to read the whole queue, because only the whole queue shows which key holds the lock.
-                var place = LockPlace.Of(key.AsMemory(..^ending.Length), record);
+                var place = LockQueueEntry.Of(key.AsMemory(..^ending.Length), record);
                 if (rights.MayRead(new LockQueue(place.Name.Span).Keys)) yield return place;
             }
         }

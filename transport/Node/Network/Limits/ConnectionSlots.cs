@@ -12,7 +12,7 @@ namespace DEngine.Network.Limits;
 /// Returns a connection's owner, which may change while the connection is open. If it is null, all connections have the same owner.
 /// </param>
 /// <param name="rankOf">Ranks an owner's connections. The one with the lowest rank is closed first. If it is null, the oldest is closed first.</param>
-internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, (ConnectionWork Work, long Order)>? rankOf = null)
+internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, (ConnectionWork Work, long Order)>? rankOf = null)
 {
     private const int PausesMax = 100;
 
@@ -146,7 +146,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
     /// Moves a connection here from other slots, after a short wait if that avoids evicting another connection. Returns false if it has lost its previous slot
     /// in the meantime.
     /// </summary>
-    public async Task<bool> TakeFromAsync(Places before, Socket socket)
+    public async Task<bool> TakeFromAsync(ConnectionSlots before, Socket socket)
     {
         while (!TryTake(socket))
         {

@@ -4,13 +4,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Tests;
 
-public sealed class ConnectionPlacesTests : IDisposable
+public sealed class PortConnectionSlotsTests : IDisposable
 {
     private readonly Dictionary<Socket, string> _users = [];
-    private readonly ConnectionPlaces _places;
+    private readonly PortConnectionSlots _places;
     private readonly Socket[] _sockets = [.. Enumerable.Range(0, 12).Select(_ => NewSocket())];
 
-    public ConnectionPlacesTests() => _places = new(clientsMax: 2, spare: 1, socket => new Owner(_users.GetValueOrDefault(socket), null));
+    public PortConnectionSlotsTests() => _places = new(clientsMax: 2, spare: 1, socket => new Owner(_users.GetValueOrDefault(socket), null));
 
     private IEnumerable<int> Closed => Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed);
 
@@ -64,7 +64,7 @@ public sealed class ConnectionPlacesTests : IDisposable
     [Fact]
     public void A_flood_does_not_push_another_owner_out_of_the_spare_places()
     {
-        ConnectionPlaces places = new(clientsMax: 1, spare: 2, socket => new Owner(socket == _sockets[1] ? "root" : null, null));
+        PortConnectionSlots places = new(clientsMax: 1, spare: 2, socket => new Owner(socket == _sockets[1] ? "root" : null, null));
         foreach (Socket socket in _sockets) places.Take(socket);
         Assert.Equal([2, 3, 4, 5, 6, 7, 8, 9], Closed);
     }
@@ -72,7 +72,7 @@ public sealed class ConnectionPlacesTests : IDisposable
     [Fact]
     public void A_flood_from_its_own_address_closes_neither_an_administrator_nor_a_login_under_way()
     {
-        ConnectionPlaces places = new(clientsMax: 1, spare: 2, static _ => new Owner(null, "gateway"), isLoggingIn: socket => socket == _sockets[2]);
+        PortConnectionSlots places = new(clientsMax: 1, spare: 2, static _ => new Owner(null, "gateway"), isLoggingIn: socket => socket == _sockets[2]);
         foreach (Socket socket in _sockets)
         {
             places.Take(socket);

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Oracle;
 
 /// <summary>The purpose of a region of a file. The roles of log records have the numbers that docs/internals/wal-format.md gives them.</summary>
-internal enum PlaceRole : byte
+internal enum RegionRole : byte
 {
     Header,
     Entry,
@@ -27,7 +27,7 @@ internal enum PlaceRole : byte
 /// <param name="Role">The purpose of the region.</param>
 /// <param name="Position">The term and index fields, as they were written.</param>
 /// <param name="WrongBits">The number of bits that differ from what was written.</param>
-internal sealed record DiskPlace(string File, int Offset, int Length, PlaceRole Role, LogPosition Position, int WrongBits)
+internal sealed record DiskRegion(string File, int Offset, int Length, RegionRole Role, LogPosition Position, int WrongBits)
 {
     /// <summary>For a region of the log, an address that orders it among all the log's regions.</summary>
     public long Address { get; init; }
@@ -37,7 +37,7 @@ internal sealed record DiskPlace(string File, int Offset, int Length, PlaceRole 
     /// </summary>
     public bool FollowsLoss { get; init; }
 
-    public bool HoldsEntry => Role is PlaceRole.Entry or PlaceRole.Restart or PlaceRole.Fill;
+    public bool HoldsEntry => Role is RegionRole.Entry or RegionRole.Restart or RegionRole.Fill;
 
     public override string ToString() => $"{Role} {Position} at {Offset} of {File}, {WrongBits} wrong bits in {Length} bytes";
 }

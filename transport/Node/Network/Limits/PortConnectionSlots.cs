@@ -18,7 +18,7 @@ namespace DEngine.Network.Limits;
 /// <param name="isLoggingIn">Returns whether a connection is waiting while its password is verified.</param>
 /// <param name="useOf">Returns a connection's activity, which decides which of an owner's connections is evicted.</param>
 /// <param name="hasMemoryFor">Returns whether the heap has enough memory for this many client connections. If it is null, the heap always has enough.</param>
-internal sealed class ConnectionPlaces(
+internal sealed class PortConnectionSlots(
     int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null, Func<Socket, ConnectionUse?>? useOf = null,
     Func<int, bool>? hasMemoryFor = null)
 {
@@ -29,14 +29,14 @@ internal sealed class ConnectionPlaces(
     /// <summary>The number of slots for each member: two each for the member, its previous incarnation, and a copy of it.</summary>
     private const int OfMember = 6;
 
-    private readonly Places _clients = new(clientsMax, ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default) { HasMemoryFor = hasMemoryFor };
-    private readonly Places _undecided = new(
+    private readonly ConnectionSlots _clients = new(clientsMax, ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default) { HasMemoryFor = hasMemoryFor };
+    private readonly ConnectionSlots _undecided = new(
         (2 * spare) - (spare / 2), ownerOf, socket => (isLoggingIn?.Invoke(socket) == true ? ConnectionWork.Request : ConnectionWork.None, 0));
 
-    private readonly Places _administrators = new(Math.Max(1, spare / 2), ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default);
-    private readonly Places _checks = new(spare);
-    private readonly Places _guests = new(spare);
-    private readonly ConcurrentDictionary<NodeId, Places> _members = new();
+    private readonly ConnectionSlots _administrators = new(Math.Max(1, spare / 2), ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default);
+    private readonly ConnectionSlots _checks = new(spare);
+    private readonly ConnectionSlots _guests = new(spare);
+    private readonly ConcurrentDictionary<NodeId, ConnectionSlots> _members = new();
 
     /// <summary>
     /// Returns whether a connection is unauthenticated although authentication is required. Such a connection keeps a client slot only until another connection
@@ -79,10 +79,10 @@ internal sealed class ConnectionPlaces(
         if (_undecided.GiveBack(socket)) _administrators.Take(socket);
     }
 
-    /// <inheritdoc cref="Places.HasLargerOwner"/>
+    /// <inheritdoc cref="ConnectionSlots.HasLargerOwner"/>
     public bool HasLargerOwner(Socket socket) => _clients.HasLargerOwner(socket);
 
-    /// <inheritdoc cref="Places.TryEvict"/>
+    /// <inheritdoc cref="ConnectionSlots.TryEvict"/>
     public bool TryEvictClient() => _clients.TryEvict();
 
     /// <summary>Closes the client connections of the owners that match a predicate.</summary>
@@ -103,6 +103,6 @@ internal sealed class ConnectionPlaces(
 
     public void OnMember(Socket socket, NodeId member)
     {
-        if (_clients.GiveBack(socket) || _undecided.GiveBack(socket)) _members.GetOrAdd(member, static _ => new Places(OfMember)).Take(socket);
+        if (_clients.GiveBack(socket) || _undecided.GiveBack(socket)) _members.GetOrAdd(member, static _ => new ConnectionSlots(OfMember)).Take(socket);
     }
 }
