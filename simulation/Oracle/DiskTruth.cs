@@ -33,7 +33,7 @@ internal sealed class DiskTruth
                     ReadSegment(segment, Convert.ToInt64(number, 16) << 32);
                     EndsInDoubt = IsInDoubt(segment, name);
                     EndsInRecycled = segment.Bytes.Length >= SectorBytes && (segment.U32(56) & 1) != 0;
-                    BytesBehindEnd = Log is [.., var last] ? Math.Max(0, segment.UsedBytes - last.Offset - last.Length) : 0;
+                    BytesAfterEnd = Log is [.., var last] ? Math.Max(0, segment.UsedBytes - last.Offset - last.Length) : 0;
                     break;
                 case ["snapshot", var index, var term, "snap"]:
                     ReadSnapshot(new WrittenFile(disk, name), new LogPosition(Convert.ToInt64(term, 16), Convert.ToInt64(index, 16)));
@@ -71,7 +71,7 @@ internal sealed class DiskTruth
     public bool EndsInDoubt { get; private set; }
 
     /// <summary>The number of bytes from the end of the last complete record through the last nonzero byte of the segment.</summary>
-    public int BytesBehindEnd { get; }
+    public int BytesAfterEnd { get; }
 
     /// <summary>Whether both copies in the <c>identity</c> file are corrupted.</summary>
     public bool IsIdentityLost { get; }
@@ -109,7 +109,7 @@ internal sealed class DiskTruth
     /// Whether the log is corrupted beyond repair. That includes bytes after the log's end while the vote copy is corrupted: the copy records how far the log
     /// was durable, and without it a torn end is indistinguishable from a corrupted one.
     /// </summary>
-    public bool IsLogCorrupted => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyCorrupted);
+    public bool IsLogCorrupted => Log.Exists(IsBeyondRepair) || (BytesAfterEnd > 0 && IsCopyCorrupted);
 
     public bool IsLifeHurt => Log.Exists(place => place.Role == RegionRole.Life && IsBeyondRepair(place));
 

@@ -38,14 +38,14 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHa
         // A torn write may be one bit away from a valid record, in which case it is repaired.
         bool hasRead = !before.Dropped.Any() && found.Snapshot.Last == before.ReadableSnapshot;
         int flipped = before.Log.Concat(before.Snapshots.LastOrDefault() ?? []).Count(place => place.WrongBits > 0);
-        if (hasRead && (report.Repairs < flipped || (report.Repairs > flipped && before.BytesBehindEnd == 0)))
+        if (hasRead && (report.Repairs < flipped || (report.Repairs > flipped && before.BytesAfterEnd == 0)))
             throw Wrong($"reports {report.Repairs} repairs of {flipped} places");
 
         // In a recycled segment, the bytes after the log's end may be from the segment's previous use. Torn bytes are counted in whole words, and a torn record
         // may end with zeros.
-        long least = before.EndsInRecycled || report.Repairs > 0 ? 0 : before.BytesBehindEnd - 7;
-        if (report.TornBytes < least || (report.TornBytes > 0 && before.BytesBehindEnd == 0))
-            throw Wrong($"reports {report.TornBytes} torn bytes, and {before.BytesBehindEnd} are behind the end of its log");
+        long least = before.EndsInRecycled || report.Repairs > 0 ? 0 : before.BytesAfterEnd - 7;
+        if (report.TornBytes < least || (report.TornBytes > 0 && before.BytesAfterEnd == 0))
+            throw Wrong($"reports {report.TornBytes} torn bytes, and {before.BytesAfterEnd} are behind the end of its log");
     }
 
     /// <summary>Checks that the report does not point the operator to an intact region.</summary>
@@ -77,7 +77,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHa
     private void JudgeLeft(NodeRecovery found, DiskTruth after)
     {
         LogRecovery report = found.Storage;
-        if (after.BytesBehindEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesBehindEnd} bytes behind the end of its log");
+        if (after.BytesAfterEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesAfterEnd} bytes behind the end of its log");
         if (after.Copy is not { } copy) return;
         bool mayBeFilled = copy.Standing is VoteCopy.MayBeFilled or VoteCopy.MayBeFilledInMemory;
         bool isTrue = copy.Vote == found.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)

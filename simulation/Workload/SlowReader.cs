@@ -113,7 +113,7 @@ internal sealed class SlowReader
         foreach (Row row in new PastRange(root, _rest, _revision, RangeQuery.WholeRevision).Records(_isDescending).Take(_pieceItems))
         {
             piece.Add(new ModelEvent(Load(root, row), null));
-            _rest = _rest.Behind(row.KeyBytes.ToArray(), _isDescending);
+            _rest = _rest.After(row.KeyBytes.ToArray(), _isDescending);
         }
 
         return piece;

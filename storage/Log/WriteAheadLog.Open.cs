@@ -165,7 +165,7 @@ public sealed partial class WriteAheadLog
     private LogCompleteness StandingOf(LogReplay replay, LogIncarnation life)
     {
         if (life.Recovery == RecoveryReason.None) return life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
-        if (!LackedNothing(replay, orUnsynced: false) || replay.BehindGaps.IsEmpty) return LogCompleteness.Incomplete;
+        if (!LackedNothing(replay, orUnsynced: false) || replay.AfterLastGap.IsEmpty) return LogCompleteness.Incomplete;
         return life.AcknowledgesUnsynced ? LogCompleteness.MayBeFilledInMemory : LogCompleteness.MayBeFilled;
     }
 

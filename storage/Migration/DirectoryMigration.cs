@@ -115,7 +115,7 @@ internal static class DirectoryMigration
         var batch = new PersistBatch { HardState = entries.End.HardState, TruncateFrom = snapshot.Index > 0 ? 1 : null, RestartsBehind = snapshot.Index };
         long bytes = 0;
         Flush();
-        entries.ReadBehind(snapshot, entry =>
+        entries.ReadAfter(snapshot, entry =>
         {
             batch.Add(content.Translate(entry));
             if ((bytes += entry.Size) >= BatchBytes) Flush();

@@ -23,8 +23,8 @@ internal interface IOldLog
 /// <summary>What one record does to the entries of a log.</summary>
 /// <param name="CutFrom">Entries from this index on are removed.</param>
 /// <param name="Entry">The entry that is appended after the truncation, or null if there is none.</param>
-/// <param name="IsBehindGap">Whether lost records precede the entry, and may have replaced the entries before it.</param>
-internal readonly record struct OldChange(long CutFrom, Entry? Entry = null, bool IsBehindGap = false);
+/// <param name="IsAfterGap">Whether lost records precede the entry, and may have replaced the entries before it.</param>
+internal readonly record struct OldChange(long CutFrom, Entry? Entry = null, bool IsAfterGap = false);
 
 /// <summary>What a log holds in addition to its entries.</summary>
 /// <param name="HardState">Term and vote.</param>

@@ -30,7 +30,7 @@ internal sealed class SurvivingEntries
     /// the snapshot and the truncation.
     /// </summary>
     /// <exception cref="InvalidDataException">Entries between the snapshot and the log are missing.</exception>
-    public void ReadBehind(LogPosition snapshot, Action<Entry> onEntry)
+    public void ReadAfter(LogPosition snapshot, Action<Entry> onEntry)
     {
         long first = Math.Max(End.DroppedBefore, _runs.Count == 0 ? 0 : _runs[0].First);
 
@@ -58,9 +58,9 @@ internal sealed class SurvivingEntries
         while (_runs.Count > 0 && _runs[^1].First >= change.CutFrom) _runs.RemoveAt(_runs.Count - 1);
         if (_runs.Count > 0 && _runs[^1].Last >= change.CutFrom) _runs[^1] = _runs[^1] with { Last = change.CutFrom - 1 };
         if (change.Entry is not { Index: var index }) return;
-        bool continues = !change.IsBehindGap && _runs is [.., var last] && last.NextOrdinal == _count && last.Last + 1 == index;
+        bool continues = !change.IsAfterGap && _runs is [.., var last] && last.NextOrdinal == _count && last.Last + 1 == index;
         if (continues) _runs[^1] = _runs[^1] with { Last = index };
-        else _runs.Add(new Run(_count, index, index, change.IsBehindGap));
+        else _runs.Add(new Run(_count, index, index, change.IsAfterGap));
         _count++;
     }
 

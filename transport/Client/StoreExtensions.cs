@@ -59,7 +59,7 @@ public static class StoreExtensions
             RangeResult page = await client.GetRangeAsync(keys, options, cancellationToken).ConfigureAwait(false);
             foreach (KeyValueEntry entry in page.Entries) yield return entry;
             if (!page.More) yield break;
-            keys = keys.Behind(page.Entries[^1].Key, options.Descending);
+            keys = keys.After(page.Entries[^1].Key, options.Descending);
             options = options with { Revision = page.Revision, Consistency = ReadConsistency.Eventual };
         }
     }

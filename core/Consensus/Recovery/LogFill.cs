@@ -23,7 +23,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     private long _from;
 
     /// <summary>The entries after the last gap, with which the repaired log will end.</summary>
-    public IReadOnlyList<Entry> Behind => _end.Range(_start, _end.Last.Index);
+    public IReadOnlyList<Entry> EntriesAfterGap => _end.Range(_start, _end.Last.Index);
 
     /// <summary>Returns the next request to send to the peers.</summary>
     public FillRequest CreateRequest(RaftLog log)

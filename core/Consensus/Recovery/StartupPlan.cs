@@ -27,7 +27,7 @@ internal sealed record StartupPlan
     public required bool DiscardsEntries { get; init; }
 
     /// <summary>The index after which the stored log must restart, or null if the log stays as it is.</summary>
-    public required long? RestartsBehind { get; init; }
+    public required long? RestartsAfter { get; init; }
 
     /// <summary>Decides from the facts alone. It reads and changes nothing.</summary>
     /// <exception cref="StorageDamagedException">Entries are missing between the snapshot and the log, and no known corruption explains that.</exception>
@@ -49,7 +49,7 @@ internal sealed record StartupPlan
             SnapshotDamage = damage,
             IsSnapshotLost = isLost,
             DiscardsEntries = discardsEntries,
-            RestartsBehind = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RequiredSnapshotIndex : null,
+            RestartsAfter = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RequiredSnapshotIndex : null,
             Storage = found with
             {
                 Repairs = found.Repairs + facts.SnapshotRepairs,

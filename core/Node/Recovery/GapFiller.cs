@@ -146,8 +146,8 @@ internal sealed class GapFiller
                 AskForFill(from, fill);
                 break;
             case FillProgress.Complete:
-                if (_mayBeFilled) _raft.TryFill(fill.GetEntriesToRestore(_raft.Log), fill.Behind, now);
-                else _raft.TryExtend(_joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.Behind], now);
+                if (_mayBeFilled) _raft.TryFill(fill.GetEntriesToRestore(_raft.Log), fill.EntriesAfterGap, now);
+                else _raft.TryExtend(_joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.EntriesAfterGap], now);
                 _fill = null;
                 break;
             case FillProgress.Impossible:
@@ -168,7 +168,7 @@ internal sealed class GapFiller
             if (progress == FillProgress.Some) AskForFill(from, fill);
             if (progress is FillProgress.None or FillProgress.Some) continue;
             _earlierFills.RemoveAt(i);
-            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.Behind[^1].Position)) _joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.Behind];
+            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.EntriesAfterGap[^1].Position)) _joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.EntriesAfterGap];
         }
     }
 }

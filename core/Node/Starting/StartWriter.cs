@@ -23,7 +23,7 @@ internal static class StartWriter
         if (recovery is not null) Commit(log, new PersistBatch { Recovery = recovery });
 
         // The truncation repeats the reason, which keeps the discarded entries readable for peers.
-        if (verdict.RestartsBehind is { } index) Commit(log, new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsBehind = index });
+        if (verdict.RestartsAfter is { } index) Commit(log, new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsBehind = index });
         if (facts.IsSnapshotSetAside) ((ISetAsideSnapshots)snapshots).Reinstate(facts.Snapshot);
         foreach (SnapshotId damaged in facts.DamagedSnapshots) snapshots.SetAside(damaged);
     }

@@ -111,7 +111,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// </summary>
     private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal) =>
         status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
-        && !copies.TryBarBehind(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
+        && !copies.TryBarAfter(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
 
     private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, WriteCost Cost, StoreCommand? Parsed);
 

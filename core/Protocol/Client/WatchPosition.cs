@@ -33,7 +33,7 @@ internal sealed class WatchPosition(WatchRequest asked)
     public bool Advance(WatchBatch batch)
     {
         HasBegun = true;
-        if (batch.Revision >= Next.Options.FromRevision) Next = Next.Behind(batch);
+        if (batch.Revision >= Next.Options.FromRevision) Next = Next.After(batch);
         if (batch.Events.Count == 0 && (!asked.Options.WithProgress || batch.More || batch.Revision < _deliveredRevision)) return false;
         _deliveredRevision = batch.Revision;
         return true;

@@ -34,7 +34,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     }
 
     /// <summary>Caches the number of keys after a key, so that the next page of a list does not have to count them.</summary>
-    public void KeepCountBehind(ReadOnlySpan<byte> key, long count) => Counts?.Keep(keys.Behind(key.ToArray(), descending: false), LastChange, count);
+    public void CacheCountAfter(ReadOnlySpan<byte> key, long count) => Counts?.Keep(keys.After(key.ToArray(), descending: false), LastChange, count);
 
     private RecentCounts? Counts => beforeStep == RangeQuery.WholeRevision ? root.Shared?.Counts : null;
 

@@ -29,7 +29,7 @@ internal static class QueryReader
     private static StoreResponse Scan(PublishedRoot root, StoreQuery.Scan scan)
     {
         KeyRange keys = KeyRange.Prefix(scan.Prefix);
-        if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.Behind(scan.After, descending: false);
+        if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.After(scan.After, descending: false);
         return AnswerOfScan(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
     }
 

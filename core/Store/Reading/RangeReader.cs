@@ -36,7 +36,7 @@ internal static class RangeReader
 
         bytes = counted + ((long)addresses.Count * (EntryBytes - entryBytes));
         long? count = options.CountOnly || options.WithCount ? range.Count() : null;
-        if (more && count is { } all && HasFirstKeys(options)) range.KeepCountBehind(root.Rows[addresses[^1]].KeyBytes, all - addresses.Count);
+        if (more && count is { } all && HasFirstKeys(options)) range.CacheCountAfter(root.Rows[addresses[^1]].KeyBytes, all - addresses.Count);
 
         // A page that ends before a large value may be short. The sender can continue past its end only if the page is left unread.
         bool isCut = more && addresses.Count < options.Limit && memory is { IsOneFrame: false };

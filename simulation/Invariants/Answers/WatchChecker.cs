@@ -62,7 +62,7 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
             [.. batch.Events.Select(change => new ModelEvent(QueryChecker.RecordOf(change.Entry), change.Previous is { } old ? QueryChecker.RecordOf(old) : null))];
         if (!shown.SequenceEqual(expected) || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
             throw Wrong($"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
-        (_next, _rest) = (batch.Revision + 1, _rest.Behind(batch));
+        (_next, _rest) = (batch.Revision + 1, _rest.After(batch));
         Events += shown.Length;
     }
 

@@ -55,10 +55,10 @@ internal sealed partial class LogReplay
     /// The entries after the last gap, if no unreadable data can have followed them, so that they were the end of the log. It is empty if there is no gap, or
     /// if the end of the log is uncertain.
     /// </summary>
-    public ReadOnlySpan<Entry> BehindGaps => _isBehindDamage ? [] : _entries.BehindGaps(_extent.First);
+    public ReadOnlySpan<Entry> AfterLastGap => _isBehindDamage ? [] : _entries.AfterLastGap(_extent.First);
 
     /// <summary>The other entries that can be read after the first gap, in contiguous pieces.</summary>
-    public IReadOnlyList<IReadOnlyList<Entry>> Pieces => _entries.PiecesBehind(_extent.First);
+    public IReadOnlyList<IReadOnlyList<Entry>> Pieces => _entries.PiecesAfterGap(_extent.First);
 
     /// <summary>Whether the unreadable data is not needed, because every entry is present, except for those that the snapshot covers.</summary>
     public bool IsWhole => !IsTailLost && !_isBehindDamage && _entries.IsWhole(_extent.First) && _extent.First <= Snapshot.Index + 1;
@@ -331,7 +331,7 @@ internal sealed partial class LogReplay
     {
         if (life.Recovery == RecoveryReason.None) _entries.EndFill();
         if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
-        if (IsDamaged && life.Recovery == RecoveryReason.Damaged && !BehindGaps.IsEmpty)
+        if (IsDamaged && life.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
         {
             // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the
             // gap.

@@ -177,7 +177,7 @@ internal sealed class SparseLog
     /// Returns the contiguous entries after the last gap, in order. The result is empty if there is no gap, or if the log's end may be among the missing data.
     /// </summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public ReadOnlySpan<Entry> BehindGaps(long first)
+    public ReadOnlySpan<Entry> AfterLastGap(long first)
     {
         Settle();
         return !_isEndKnown || CountSound(first) == _entries.Count ? [] : CollectionsMarshal.AsSpan(_entries)[StartOfPiece(_entries.Count - 1)..];
@@ -195,7 +195,7 @@ internal sealed class SparseLog
     /// Returns the other readable entries in contiguous pieces: first those that were set aside, and then those after the first gap, in index order.
     /// </summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public List<Entry[]> PiecesBehind(long first)
+    public List<Entry[]> PiecesAfterGap(long first)
     {
         Settle();
         return [.. _aside, .. PiecesFrom(CountSound(first))];

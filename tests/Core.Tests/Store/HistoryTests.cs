@@ -107,7 +107,7 @@ public sealed class HistoryTests
         do
         {
             Assert.Equal(StoreStatus.Ok, new WatchCursor(request).Read(_store.Root, batches));
-            request = request.Behind(batches[^1]);
+            request = request.After(batches[^1]);
         }
         while (batches[^1].More);
 

@@ -57,7 +57,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         DirectoryIdentity.OnLogOpened(copy);
         BeginLife(node, copy);
         DirectoryIdentity.OnLogOpened(copy);
-        if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesBehindEnd: 0, Copies: [_, _] places })
+        if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesAfterEnd: 0, Copies: [_, _] places })
             AimedDamage.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
         if (_random.Chance(0.7)) DamagedStarts.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
         for (int starts = 0; starts < 2; starts++)

@@ -37,7 +37,7 @@ internal static class RangeDeletion
             try
             {
                 TxnResult done = await Call.Of(client.CommitAsync(piece, null, cancellationToken));
-                KeyRange? left = page.More || count < page.Entries.Count ? keys.Behind(last.Key, descending: false) : default(KeyRange?);
+                KeyRange? left = page.More || count < page.Entries.Count ? keys.After(last.Key, descending: false) : default(KeyRange?);
                 return (new DeleteResult(done.Responses.Sum(static response => response.Deleted), done.Revision), left);
             }
             catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && count > 1)

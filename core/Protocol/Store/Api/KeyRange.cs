@@ -60,5 +60,5 @@ public readonly struct KeyRange
     internal KeyRange Copy() => new(Start.ToArray(), End.ToArray(), _isInterval);
 
     /// <summary>Returns the part of an interval that follows one of its keys in the order of the read. That is the range for the next page.</summary>
-    internal KeyRange Behind(ReadOnlyMemory<byte> key, bool descending) => descending ? Between(Start, key) : Between((byte[])[.. key.Span, 0], End);
+    internal KeyRange After(ReadOnlyMemory<byte> key, bool descending) => descending ? Between(Start, key) : Between((byte[])[.. key.Span, 0], End);
 }

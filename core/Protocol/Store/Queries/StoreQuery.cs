@@ -8,7 +8,7 @@ internal sealed record RangeQuery(KeyRange Keys, RangeOptions Options)
     public const int WholeRevision = int.MaxValue;
 
     /// <summary>Reads the same as <see cref="WholeRevision"/>, and marks the range as <see cref="IsOfAppliedTransaction"/>.</summary>
-    public const int BehindLastStep = WholeRevision - 1;
+    public const int AfterLastStep = WholeRevision - 1;
 
     /// <summary>
     /// The read sees only those changes of <see cref="RangeOptions.Revision"/> that were made by steps before this one (see <see cref="TxnOutcome"/>).
@@ -100,6 +100,6 @@ internal sealed record WatchRequest(KeyRange Keys, KeyWatchOptions Options)
     public int Offset { get; init; }
 
     /// <summary>Returns the request that resumes the watch after a batch.</summary>
-    public WatchRequest Behind(WatchBatch batch) =>
+    public WatchRequest After(WatchBatch batch) =>
         this with { Options = Options with { FromRevision = batch.More ? batch.Revision : batch.Revision + 1 }, Offset = batch.Offset };
 }

@@ -38,7 +38,7 @@ internal sealed class TxnOutcome
     private RangeQuery? ReadOf(TxnOperation operation, int step) => operation switch
     {
         GetOperation { Options.Revision: > 0 } get =>
-            new RangeQuery(get.Keys, get.Options) { BeforeStep = _isReadOnly ? RangeQuery.WholeRevision : RangeQuery.BehindLastStep },
+            new RangeQuery(get.Keys, get.Options) { BeforeStep = _isReadOnly ? RangeQuery.WholeRevision : RangeQuery.AfterLastStep },
         GetOperation get => Before(step, get.Keys, get.Options),
         PutOperation { Options.WithPrevious: true } put => Before(step, put.Key, RangeOptions.Default),
         DeleteOperation { WithPrevious: true } delete when NumberOf(step) > 0 => Before(step, delete.Keys, Deleted),

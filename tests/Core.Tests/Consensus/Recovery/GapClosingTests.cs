@@ -22,7 +22,7 @@ public sealed class GapClosingTests
         Assert.Equal(FillProgress.None, fill.Take(new FillAnswer(At(3, 6), At(2, 3), 2), Entries(4, 2, 2), log));
         Assert.Equal(FillProgress.Complete, fill.Take(new FillAnswer(At(2, 4), At(1, 1), 2), Entries(2, 1, 2), log));
         Assert.Equal([At(2, 3), At(2, 4), At(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
-        Assert.Equal([At(3, 6), At(3, 7)], fill.Behind.Select(entry => entry.Position));
+        Assert.Equal([At(3, 6), At(3, 7)], fill.EntriesAfterGap.Select(entry => entry.Position));
     }
 
     [Theory]

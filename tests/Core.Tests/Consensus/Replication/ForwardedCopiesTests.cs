@@ -40,8 +40,8 @@ public sealed class ForwardedCopiesTests
         _copies.Note(follower, 5, term: 1);
         _copies.Note(follower, 5, term: 1);
         _copies.OnLaterCopyProposed(index: 12);
-        Assert.False(_copies.TryBarBehind(index: 10, follower, 5));
-        Assert.True(_copies.TryBarBehind(index: 12, follower, 5));
+        Assert.False(_copies.TryBarAfter(index: 10, follower, 5));
+        Assert.True(_copies.TryBarAfter(index: 12, follower, 5));
         Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.Note(follower, 5, term: 1), _copies.Note(follower, 6, term: 1)]);
     }
 }

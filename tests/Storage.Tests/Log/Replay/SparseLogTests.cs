@@ -119,7 +119,7 @@ public sealed class SparseLogTests
     public void A_log_is_whole_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
     {
         Assert.Equal(isWhole, Play(script).IsWhole(1));
-        Assert.Equal(behindGaps, EntryText.Of(Play(script).BehindGaps(1)));
+        Assert.Equal(behindGaps, EntryText.Of(Play(script).AfterLastGap(1)));
     }
 
     [Theory]
@@ -139,7 +139,7 @@ public sealed class SparseLogTests
         Assert.Equal(covers, Play(script).ContinuesFrom(EntryText.Position(snapshot), 1));
 
     private static void Check(string script, string expected, long first = 1) =>
-        Assert.Equal(expected, EntryText.Of(Play(script).BeforeFirstGap(first), Play(script).PiecesBehind(first)));
+        Assert.Equal(expected, EntryText.Of(Play(script).BeforeFirstGap(first), Play(script).PiecesAfterGap(first)));
 
     private static SparseLog Play(string script)
     {

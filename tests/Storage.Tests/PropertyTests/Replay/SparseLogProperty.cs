@@ -123,8 +123,8 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
         {
             0 => Positions(log.BeforeFirstGap(_first).ToArray()).SequenceEqual(_plain.Sound(_first)),
             1 => log.IsWhole(_first) == (_plain.IsEndKnown && behind.Count == 0),
-            2 => Positions(log.BehindGaps(_first).ToArray()).SequenceEqual(_plain.IsEndKnown && behind.Count > 0 ? behind[^1] : []),
-            3 => AreSame(log.PiecesBehind(_first), _plain.PiecesBehind(_first)),
+            2 => Positions(log.AfterLastGap(_first).ToArray()).SequenceEqual(_plain.IsEndKnown && behind.Count > 0 ? behind[^1] : []),
+            3 => AreSame(log.PiecesAfterGap(_first), _plain.PiecesBehind(_first)),
             _ => log.ContinuesFrom(snapshot, _first) == _plain.GoesOnFrom(snapshot, _first),
         };
         if (isRight) return;

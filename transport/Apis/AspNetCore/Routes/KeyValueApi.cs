@@ -122,7 +122,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         if (options.OrderBy != RangeOrder.Key)
             throw Invalid("after can be used only when the scan is ordered by key; for any other order, increase limit or filter by revision");
         bool cutsNothing = options.Descending ? !keys.End.IsEmpty && keys.End.Span.SequenceCompareTo(after) <= 0 : keys.Start.Span.SequenceCompareTo(after) > 0;
-        return cutsNothing ? keys : keys.Behind(after, options.Descending);
+        return cutsNothing ? keys : keys.After(after, options.Descending);
     }
 
     private static Task WriteAsync(HttpContext context, ConditionalResult result) =>

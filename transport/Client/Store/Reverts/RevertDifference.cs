@@ -68,7 +68,7 @@ internal static class RevertDifference
             RangeResult page = await client.GetRangeAsync(keys, options, cancellationToken).ConfigureAwait(false);
             foreach (KeyValueEntry entry in page.Entries) yield return entry;
             if (!page.More) yield break;
-            keys = keys.Behind(page.Entries[^1].Key, descending: false);
+            keys = keys.After(page.Entries[^1].Key, descending: false);
         }
     }
 }

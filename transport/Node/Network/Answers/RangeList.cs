@@ -22,7 +22,7 @@ internal class RangeList(ResponseScope scope, RangeQuery query) : StoredList(sco
 
     protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey
         ? []
-        : Passing(root, PassedKey is null ? query.Keys : query.Keys.Behind(PassedKey, query.Options.Descending), query.Options.Descending)
+        : Passing(root, PassedKey is null ? query.Keys : query.Keys.After(PassedKey, query.Options.Descending), query.Options.Descending)
             .Select(static record => new Item(record));
 
     /// <summary>The versions that pass the query's filters.</summary>

@@ -114,7 +114,7 @@ public sealed class LogFillTests
         Assert.Equal(new LogPosition(1, 4), fill.CreateRequest(log).Anchor);
         Assert.Equal(FillProgress.Complete, Answer(fill, log, peer, peersPiece));
         Assert.Equal([(1, 3), (1, 4), (2, 5), (2, 6), (2, 7)], fill.GetEntriesToRestore(log).Select(entry => (entry.Term, entry.Index)));
-        Assert.Equal([8], fill.Behind.Select(entry => entry.Index));
+        Assert.Equal([8], fill.EntriesAfterGap.Select(entry => entry.Index));
     }
 
     private static LogFill Fill(params LogPiece[] pieces) => new(pieces, pieces[^1]);

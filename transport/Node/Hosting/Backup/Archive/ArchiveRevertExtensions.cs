@@ -75,7 +75,7 @@ public static class ArchiveRevertExtensions
             RangeResult page = store.Read(new RangeQuery(keys, RevertPlan.Pages), static (root, query) => RangeReader.Read(root, query, out _));
             foreach (KeyValueEntry entry in page.Entries) yield return entry;
             if (!page.More) yield break;
-            keys = keys.Behind(page.Entries[^1].Key, descending: false);
+            keys = keys.After(page.Entries[^1].Key, descending: false);
         }
     }
 }

@@ -41,7 +41,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             // A cancellation frees the watch's slot even if its reader never resumes.
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
             Start start = arrival ?? await BeginAsync(service, hub, watch, cancellationToken).ConfigureAwait(false);
-            if (request.Options.FromRevision == 0) request = request.Behind(new WatchBatch(start.AppliedIndex, []));
+            if (request.Options.FromRevision == 0) request = request.After(new WatchBatch(start.AppliedIndex, []));
             request.Options.Probe?.OnOpened(watch.Wake, start.StoreRevision);
             request.Options.Handle?.RequestProgress = watch.RequestProgress;
             var cursor = new WatchCursor(request) { Memory = loan };
