@@ -149,7 +149,7 @@ public sealed class FeatureLevelTests
         foreach (Replica replica in new[] { original, replayed })
         {
             replica.Raise();
-            Assert.Equal(new Rejection(RejectionKind.Sql, 3, "23"), Reply.ReadRejection(replica.Apply(CommandFormat.Migrate)));
+            Assert.Equal(new CommandRejection(RejectionKind.Sql, 3, "23"), Reply.ReadRejection(replica.Apply(CommandFormat.Migrate)));
             Assert.Contains("dengine upgrade", replica.Database.Runner.Failures.Find(3)?.Cause.Message);
 
             // The upgrade alone does not run the migration. A new request does.

@@ -151,7 +151,7 @@ public sealed partial class DEngineClient
         {
             if (status is ReadStatus.NoLeader or ReadStatus.Stopping) _leaderlessAt = _clock.Now;
             bool isTaken = _router.OnReadResult(connection, id, status, _clock.Now);
-            if (isTaken && _reads.TryGetValue(id, out ReadTry? read)) read.End(error: null, page(read.Read));
+            if (isTaken && _reads.TryGetValue(id, out ReadAttempt? read)) read.End(error: null, page(read.Read));
         }
     }
 
@@ -161,7 +161,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>An action that the router has requested, deferred because the router cannot be called back in the middle of its step.</summary>
-    private sealed class Afterwards(Action action) : IDeferredCompletion
+    private sealed class DeferredAction(Action action) : IDeferredCompletion
     {
         public IDeferredCompletion? Next { get; set; }
 
@@ -258,12 +258,12 @@ public sealed partial class DEngineClient
             MemberEndpoint target = client._endpoints[endpoint];
             var wire = new Wire(client, connection, target.Address);
             client._wires.Add(connection, wire);
-            client._due.Add(new Afterwards(() => _ = client.RunWireAsync(wire, target)));
+            client._due.Add(new DeferredAction(() => _ = client.RunWireAsync(wire, target)));
         }
 
         public void HangUp(long connection)
         {
-            if (client._wires.TryGetValue(connection, out Wire? wire)) client._due.Add(new Afterwards(() => wire.Closed.Complete(true)));
+            if (client._wires.TryGetValue(connection, out Wire? wire)) client._due.Add(new DeferredAction(() => wire.Closed.Complete(true)));
         }
 
         public bool TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload)
@@ -275,7 +275,7 @@ public sealed partial class DEngineClient
 
         public bool TrySendRead(long connection, ulong read)
         {
-            if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out ReadTry? attempt)) return false;
+            if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out ReadAttempt? attempt)) return false;
             RemoteRead asked = attempt.Read;
             if (asked.Span is { } span) open.Announce(span.ToMessage(), asked.Query.Length + asked.Key.Length + asked.After.Length);
             if (!asked.Query.IsEmpty) return TrySendQuery(open, attempt);
@@ -299,7 +299,7 @@ public sealed partial class DEngineClient
 
         public void FailRead(ulong read, ReadStatus status)
         {
-            if (!client._reads.TryGetValue(read, out ReadTry? failed)) return;
+            if (!client._reads.TryGetValue(read, out ReadAttempt? failed)) return;
             EngineActivities.End(failed.Read.Span, status, ReadStatus.Ready);
             failed.End(status switch
             {
@@ -317,7 +317,7 @@ public sealed partial class DEngineClient
             });
         }
 
-        private static bool TrySendQuery(NativeConnection connection, ReadTry attempt)
+        private static bool TrySendQuery(NativeConnection connection, ReadAttempt attempt)
         {
             RemoteRead read = attempt.Read;
             DEngineException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()

@@ -12,7 +12,7 @@ namespace DEngine;
 /// <content>Reads in progress.</content>
 public sealed partial class DEngineClient
 {
-    private readonly Dictionary<ulong, ReadTry> _reads = [];
+    private readonly Dictionary<ulong, ReadAttempt> _reads = [];
 
     private Call<ScanPage> ReadAsync(RemoteRead read, CancellationToken cancellationToken) => _metrics.IsEnabled
         ? _metrics.Time(read.Summary.Operation, Stopwatch.GetTimestamp(), ReadUntimedAsync(read, cancellationToken))
@@ -29,8 +29,8 @@ public sealed partial class DEngineClient
         if (cancellationToken.IsCancellationRequested) return Call.Failed<ScanPage>(new OperationCanceledException(cancellationToken));
         using (Enter())
         {
-            if (WhyOver() is { } over) return Call.Failed<ScanPage>(over);
-            var attempt = new ReadTry(this, ++_nextId, read);
+            if (GetUnusableError() is { } over) return Call.Failed<ScanPage>(over);
+            var attempt = new ReadAttempt(this, ++_nextId, read);
             TimeSpan now = _clock.Now;
             _reads.Add(attempt.Id, attempt);
             _router.Read(attempt.Id, read.Consistency, now + timeout, now);
@@ -51,7 +51,7 @@ public sealed partial class DEngineClient
     /// <summary>Fails all pending reads. The caller must hold the lock.</summary>
     private void FailReads(Func<Exception> error)
     {
-        foreach (ReadTry read in _reads.Values.ToArray()) read.End(error());
+        foreach (ReadAttempt read in _reads.Values.ToArray()) read.End(error());
     }
 
     /// <summary>What a read asks for.</summary>
@@ -97,7 +97,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>A read that has been submitted to the router. It is guarded by the lock, and only its first outcome counts.</summary>
-    private sealed class ReadTry(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDeferredCompletion
+    private sealed class ReadAttempt(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDeferredCompletion
     {
         private CancellationTokenRegistration _registration;
         private ScanPage? _page;
@@ -112,7 +112,7 @@ public sealed partial class DEngineClient
         public void CancelBy(CancellationToken cancellationToken)
         {
             if (cancellationToken.CanBeCanceled && client._reads.ContainsKey(id))
-                _registration = cancellationToken.UnsafeRegister(static (state, cancelled) => ((ReadTry)state!).Cancel(cancelled), this);
+                _registration = cancellationToken.UnsafeRegister(static (state, cancelled) => ((ReadAttempt)state!).Cancel(cancelled), this);
         }
 
         public void End(Exception? error, ScanPage? page = null)

@@ -39,7 +39,7 @@ public sealed partial class DEngineClient
         cancellationToken.ThrowIfCancellationRequested();
         lock (_gate)
         {
-            ThrowIfOver();
+            ThrowIfUnusable();
             request.Options.Handle?.OnBegin(_history, HistoryOfConnectedNode);
         }
 
@@ -103,7 +103,7 @@ public sealed partial class DEngineClient
 
     private string StaleWatchText(string cause)
     {
-        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {LastWords}.";
+        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
     }
 
     private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)
@@ -112,7 +112,7 @@ public sealed partial class DEngineClient
         lock (_gate)
         {
             if (_isDisposed) throw Disposed();
-            ThrowIfOver();
+            ThrowIfUnusable();
             var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom };
             _streams.Add(stream.Id, stream);
             _probing ??= VitalTask.RunAsync(ProbeAsync, Fail);

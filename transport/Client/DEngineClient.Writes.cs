@@ -46,7 +46,7 @@ public sealed partial class DEngineClient
     {
         using (Enter())
         {
-            if (WhyOver() is { } over) return Call.Failed<T>(over);
+            if (GetUnusableError() is { } over) return Call.Failed<T>(over);
             TimeSpan now = _clock.Now;
             ulong id = ++_nextId;
             _writes.Add(id, write);

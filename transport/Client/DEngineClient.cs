@@ -227,7 +227,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private DEngineException ErrorOf(in WriteResult written) => written switch
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
-        { Cause: { } refusal } => refusal.IsOfNoLeader() ? NotServed() : refusal.ToException(),
+        { Cause: { } refusal } => refusal.IsNoLeader() ? NotServed() : refusal.ToException(),
         { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException(
             "The cluster cannot decode this write. Run the same DEngine release on the client and the nodes."),
         _ => new UnknownOutcomeException(
@@ -236,12 +236,12 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     };
 
     /// <summary>Returns the exception that says why the client can no longer be used, or null if it can. The caller must hold the lock.</summary>
-    private Exception? WhyOver() => _isDisposed ? new ObjectDisposedException(GetType().FullName) : _failure is null ? null : Failed(_failure);
+    private Exception? GetUnusableError() => _isDisposed ? new ObjectDisposedException(GetType().FullName) : _failure is null ? null : Failed(_failure);
 
     /// <summary>Throws if the client has been disposed of or has failed. The caller must hold the lock.</summary>
-    private void ThrowIfOver()
+    private void ThrowIfUnusable()
     {
-        if (WhyOver() is { } over) throw over;
+        if (GetUnusableError() is { } over) throw over;
     }
 
     private static NotReadyException Failed(Exception failure) =>
@@ -252,13 +252,13 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
 
     /// <summary>The outcome of the last connection to each endpoint, for error messages. The caller must hold the lock.</summary>
-    private string LastWords => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no response")}"));
+    private string EndpointOutcomes => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no response")}"));
 
     private DEngineException NotServed()
     {
         lock (_gate)
         {
-            string reasons = LastWords;
+            string reasons = EndpointOutcomes;
             if (_isRejectedByTls)
                 return new UnauthenticatedException(
                     "The TLS handshake failed, so the client cannot connect to any node. Nothing was done. "

@@ -14,7 +14,7 @@ internal static class RejectionErrors
     /// <summary>
     /// Returns whether the rejection says only that no leader accepted the command. In that case, the caller's own node or connection has more details.
     /// </summary>
-    public static bool IsOfNoLeader(this Rejection refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RejectionCause.NoLeader or RejectionCause.Unstated };
+    public static bool IsNoLeader(this Rejection refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RejectionCause.NoLeader or RejectionCause.Unstated };
 
     /// <param name="refusal">The command's most recent rejection.</param>
     /// <param name="leader">The leader, as far as the caller's node knows.</param>

@@ -57,7 +57,7 @@ public sealed class LayeredMembersTests : IDisposable
         using var loggers = new RecordingLoggers();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => EmbeddedEngine.StartAsync(
             provider.GetRequiredService<IOptions<DEngineOptions>>().Value, new EngineServices { LoggerFactory = loggers }, new CancellationToken(true)));
-        ForgivingLoggers.Flush(loggers);
+        SafeLoggerFactory.Flush(loggers);
         return [.. loggers.LinesOf(EngineLog.EngineCategory)];
     }
 }

@@ -35,7 +35,7 @@ public sealed partial class HostCodeTests
     {
         using var goOn = new ManualResetEventSlim();
         using var recorded = new RecordingLoggers { OnLine = _ => goOn.Wait(EngineCluster.Patience) };
-        using var loggers = new ForgivingLoggers(recorded);
+        using var loggers = new SafeLoggerFactory(recorded);
         ILogger log = loggers.CreateLogger("test");
         for (int i = 1; i <= 5000; i++) Line(log, i);
         goOn.Set();

@@ -11,13 +11,13 @@ public sealed class MachineNoteTests
         string memory = Directory.CreateTempSubdirectory("dengine-test-").FullName;
         try
         {
-            var note = new MachineNote(memory, new NodeIdentity(7));
+            var note = new SharedMemoryMarker(memory, new NodeIdentity(7));
             note.Remove();
             Assert.False(note.IsThere);
             note.Write();
             note.Write();
-            Assert.True(new MachineNote(memory, new NodeIdentity(7)).IsThere);
-            Assert.False(new MachineNote(memory, new NodeIdentity(8)).IsThere);
+            Assert.True(new SharedMemoryMarker(memory, new NodeIdentity(7)).IsThere);
+            Assert.False(new SharedMemoryMarker(memory, new NodeIdentity(8)).IsThere);
             note.Remove();
             Assert.False(note.IsThere);
         }
@@ -30,7 +30,7 @@ public sealed class MachineNoteTests
     [Fact]
     public void A_machine_without_such_a_place_keeps_no_note()
     {
-        var note = new MachineNote("/nowhere/at/all", new NodeIdentity(7));
+        var note = new SharedMemoryMarker("/nowhere/at/all", new NodeIdentity(7));
         note.Write();
         note.Remove();
         Assert.False(note.IsThere);

@@ -149,7 +149,7 @@ public sealed class RecoveryStageTests
         await ProposeAsync(await StartNodeAsync(cluster, 1, new Ballast()));
         await OutrunLogAsync(cluster);
         await cluster.StopNodeAsync(1);
-        var progress = new StartProgress();
+        var progress = new StartupProgress();
         var services = new EngineServices { Progress = progress, StateMachines = { [Ballast.Name] = () => new Ballast(mayFinish) } };
         Task<EmbeddedEngine> starting = EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
 

@@ -48,7 +48,7 @@ public sealed class SlowStartTests
         EngineServices Services() => new()
         {
             HttpConnections = handed.TrySetResult,
-            Progress = new StartProgress(),
+            Progress = new StartupProgress(),
             StateMachines = new Dictionary<string, Func<IStateMachine>> { ["slow"] = () => new BlockingMachine(OnApply) },
         };
 

@@ -87,7 +87,7 @@ public sealed class LaggingNodeTests
         Assert.False(probe.HasBeenBehindSince(107 * Second), "a watch that has just come gets its own patience");
 
         ((IReadReceiver)probe).OnReadResult(ReadStatus.Ready);
-        probe.Look(109 * Second);
+        probe.Check(109 * Second);
         Assert.False(probe.IsBehind);
     }
 
@@ -102,7 +102,7 @@ public sealed class LaggingNodeTests
         LagProbe probe = ProbeThatGets(() => ++asked % 3 == 0 ? ReadStatus.Ready : ReadStatus.Overloaded);
         for (int look = 1; look <= 20; look++)
         {
-            probe.Look(look * secondsBetweenLooks * Second);
+            probe.Check(look * secondsBetweenLooks * Second);
             Assert.False(probe.IsBehind);
         }
 
@@ -117,7 +117,7 @@ public sealed class LaggingNodeTests
 
     private static void Look(LagProbe probe, int fromSecond, int toSecond)
     {
-        for (int second = fromSecond; second <= toSecond; second++) probe.Look(second * Second);
+        for (int second = fromSecond; second <= toSecond; second++) probe.Check(second * Second);
     }
 
     /// <summary>A client begins at any of its endpoints.</summary>

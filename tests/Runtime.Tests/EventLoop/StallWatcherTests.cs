@@ -46,12 +46,12 @@ public sealed class StallWatcherTests
         for (int second = 0; second < 3; second++)
         {
             _watcher.OnCall(new MachineCall("Apply", "bank", second));
-            _watcher.Look(Ms(1000 * second));
+            _watcher.CheckForHang(Ms(1000 * second));
             _watcher.OnReturn(Ms(5));
         }
 
         _watcher.OnCall(new MachineCall("Publish", null, 9));
-        for (int second = 3; second < 7; second++) _watcher.Look(Ms(1000 * second));
+        for (int second = 3; second < 7; second++) _watcher.CheckForHang(Ms(1000 * second));
         Assert.Equal([new LoopStall(StallCause.StateMachineHangs, Ms(1000), "Publish", null, 9)], _stalls);
     }
 

@@ -81,7 +81,7 @@ public sealed class StopAndCancelTests
         var submissions = new Submissions<int, RealThreads>();
         var resting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int asked = 0;
-        Task rest = Task.Run(() => submissions.Rest(() =>
+        Task rest = Task.Run(() => submissions.Pause(() =>
         {
             resting.TrySetResult();
             return ++asked < Spinning ? TimeSpan.MaxValue : TimeSpan.Zero;

@@ -53,7 +53,7 @@ public sealed class SubmissionsTests
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         Func<TimeSpan> times = Times(TimeSpan.MaxValue, TimeSpan.FromMilliseconds(1.2), new TimeSpan(1), TimeSpan.Zero, Second);
-        if (rests) _submissions.Rest(times);
+        if (rests) _submissions.Pause(times);
         else Assert.Empty(_submissions.Take(times, out _));
         Assert.Equal([TimeSpan.FromHours(1), TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1)], script.Waits);
     }
@@ -65,7 +65,7 @@ public sealed class SubmissionsTests
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(_submissions.Stop);
-        if (rests) _submissions.Rest(Times(Second, Second));
+        if (rests) _submissions.Pause(Times(Second, Second));
         else _submissions.Take(Times(Second, Second), out _);
         _submissions.Submit(1);
         Assert.Empty(_submissions.Take(Times(Second), out bool isStopping));
@@ -77,7 +77,7 @@ public sealed class SubmissionsTests
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(() => _submissions.Submit(1));
-        _submissions.Rest(Times(Second, Second));
+        _submissions.Pause(Times(Second, Second));
         Assert.Equal(2, script.Waits.Count);
     }
 

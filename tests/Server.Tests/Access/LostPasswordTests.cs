@@ -17,7 +17,7 @@ public sealed class LostPasswordTests
         await cluster[1].TerminateAsync();
 
         string[] recover = ["recover", "--config", cluster.Configure(1), "--yes", "--reset-root-password"];
-        Assert.Equal(ExitCode.WrongUse, (await Session.Run(recover)).ExitCode);
+        Assert.Equal(ExitCode.UsageError, (await Session.Run(recover)).ExitCode);
         Assert.Equal(0, (await Session.RunWith(recover, endpoints: null, input: "remembered\n"u8.ToArray())).ExitCode);
 
         cluster.Start(1);

@@ -120,7 +120,7 @@ public sealed class BackupCheckTests : IDisposable
     {
         await using FileStream file = File.OpenRead(Backup);
         await EmbeddedEngine.RestoreSnapshotAsync(file, root, 1, (services ?? new EngineServices()) with { LoggerFactory = _loggers });
-        ForgivingLoggers.Flush(_loggers);
+        SafeLoggerFactory.Flush(_loggers);
         return [.. _loggers.LinesOf(EngineLog.EngineCategory)];
     }
 

@@ -64,7 +64,7 @@ public sealed class RescueTests
         for (int node = 2; node <= 3; node++) await cluster[node].KillAsync();
         Assert.Contains("dengine recover", (await Session.Run("remove", "2", "3", "--endpoints", cluster.Addresses[0])).Error, StringComparison.Ordinal);
         await cluster[1].TerminateAsync();
-        Assert.Equal(ExitCode.WrongUse, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
+        Assert.Equal(ExitCode.UsageError, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
 
         cluster.Founder = 1;
         Assert.Equal(0, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.S3;
 internal static class Files
 {
     /// <summary>For tests that are not about silence, on a busy machine.</summary>
-    public static readonly S3Limits Patient = new() { Silence = Waiting.Limit };
+    public static readonly S3Limits Patient = new() { InactivityTimeout = Waiting.Limit };
 
     public static S3Archive OpenS3(string location, S3Limits? limits = null) => new(S3Address.Read(location, out _)!, limits ?? Patient);
 

@@ -12,7 +12,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
 {
     private const string Name = "1-1-1/file";
 
-    private static readonly S3Limits Hasty = new() { Silence = TimeSpan.FromSeconds(2) };
+    private static readonly S3Limits Hasty = new() { InactivityTimeout = TimeSpan.FromSeconds(2) };
 
     private readonly BadLink _link = new(server.Port);
     private readonly string _prefix = Guid.NewGuid().ToString("N");
@@ -27,7 +27,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         _link.Pause = TimeSpan.FromMilliseconds(25);
         long start = Stopwatch.GetTimestamp();
         archive.Write(Name, bytes);
-        Assert.True(Stopwatch.GetElapsedTime(start) > Hasty.Silence);
+        Assert.True(Stopwatch.GetElapsedTime(start) > Hasty.InactivityTimeout);
         Assert.Equal(bytes, archive.Read(Name));
     }
 
@@ -48,7 +48,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     [S3Fact]
     public async Task Closing_the_archive_ends_a_call_that_hangs()
     {
-        S3Archive archive = Open(new S3Limits { Silence = TimeSpan.FromHours(1) });
+        S3Archive archive = Open(new S3Limits { InactivityTimeout = TimeSpan.FromHours(1) });
         (_link.BytesPerConnection, _link.FallsSilent) = (0, true);
         Task call = OnOwnThread(() => archive.Names());
         await Waiting.UntilAsync(() => _link.Connections > 0);
@@ -87,7 +87,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         byte[] bytes = Files.Random(1_000_000);
         place.Write(Name, bytes);
         int waits = 0;
-        using PatientArchive archive = new(place, _ => (_link.BytesPerConnection, waits) = (long.MaxValue, waits + 1), CancellationToken.None);
+        using RetryingArchive archive = new(place, _ => (_link.BytesPerConnection, waits) = (long.MaxValue, waits + 1), CancellationToken.None);
         _link.BytesPerConnection = 100_000;
         using Stream source = archive.Open(Name);
         _link.BytesPerConnection = 0;

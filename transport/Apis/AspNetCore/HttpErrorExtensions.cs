@@ -31,7 +31,7 @@ public static class HttpErrorExtensions
     public static IApplicationBuilder UseDEngineErrors(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
-        var errors = new VisitorErrors(
+        var errors = new EndUserErrorMiddleware(
             app.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("DEngine.Errors"),
             showsDetails: app.ApplicationServices.GetService<IHostEnvironment>()?.IsDevelopment() ?? false);
         return app.Use(next => context => errors.InvokeAsync(context, next));

@@ -148,7 +148,7 @@ public sealed class StoreAuth
     private async Call<bool> SetPasswordAsync(AccessCommand command, string? password, CancellationToken cancellationToken)
     {
         if (password is null) return await SendAsync(command, cancellationToken);
-        return await SendAsync(command with { Password = await Call.Of(OwnThread.RunAsync(() => Hash(password, Iterations))) }, cancellationToken);
+        return await SendAsync(command with { Password = await Call.Of(DedicatedThread.RunAsync(() => Hash(password, Iterations))) }, cancellationToken);
     }
 
     /// <summary>Hashes a password. This is deliberately slow.</summary>

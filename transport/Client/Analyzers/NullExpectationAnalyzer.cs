@@ -33,7 +33,7 @@ public sealed class NullExpectationAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod.Name != "CompareAndSwapAsync" || !call.TargetMethod.IsOfDEngine()) return;
+        if (call.TargetMethod.Name != "CompareAndSwapAsync" || !call.TargetMethod.IsInDEngineNamespace()) return;
         if (call.Arguments.FirstOrDefault(static argument => argument.Parameter?.Name == "expected") is not { } expected) return;
         foreach (IOperation branch in BranchesOf(expected.Value.Origin()))
         {

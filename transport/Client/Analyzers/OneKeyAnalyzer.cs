@@ -32,7 +32,7 @@ public sealed class OneKeyAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context)
     {
         var conversion = (IConversionOperation)context.Operation;
-        if (conversion is not { IsImplicit: true, OperatorMethod.ContainingType: { Name: "KeyRange" } range } || !range.IsOfDEngine()) return;
+        if (conversion is not { IsImplicit: true, OperatorMethod.ContainingType: { Name: "KeyRange" } range } || !range.IsInDEngineNamespace()) return;
         IOperation? user = conversion.Parent;
         while (user is IConversionOperation or IArgumentOperation) user = user.Parent;
         string? call = (user as IInvocationOperation)?.TargetMethod.Name;

@@ -32,9 +32,9 @@ public sealed class WrappedJsonAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context)
     {
         IMethodSymbol method = ((IInvocationOperation)context.Operation).TargetMethod;
-        if (method is not { TypeArguments.Length: 1, Name: "PutJsonAsync" or "PutJson" or "CompareAndSwapJsonAsync" or "UpdateJsonAsync" or "Json" } || !method.IsOfDEngine()) return;
+        if (method is not { TypeArguments.Length: 1, Name: "PutJsonAsync" or "PutJson" or "CompareAndSwapJsonAsync" or "UpdateJsonAsync" or "Json" } || !method.IsInDEngineNamespace()) return;
         ITypeSymbol written = method.TypeArguments[0];
-        string? remedy = written.Name == "JsonEntry" && written.IsOfDEngine() ? "Pass its Value"
+        string? remedy = written.Name == "JsonEntry" && written.IsInDEngineNamespace() ? "Pass its Value"
             : written is { Name: "Task" or "ValueTask", ContainingNamespace.Name: "Tasks" } ? "Await it first"
             : null;
         if (remedy is not null) context.ReportDiagnostic(Diagnostic.Create(Rule, context.Operation.Syntax.GetLocation(), written.Name, remedy));

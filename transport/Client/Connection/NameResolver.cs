@@ -36,7 +36,7 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
             if (_lookups.TryGetValue(host, out Task<IPAddress[]>? known)) return known;
 
             // Use a dedicated thread, because .NET's asynchronous lookup blocks a thread of the pool, which all sockets depend on.
-            Task<IPAddress[]> lookup = OwnThread.RunAsync(() => lookUp(host));
+            Task<IPAddress[]> lookup = DedicatedThread.RunAsync(() => lookUp(host));
             _lookups.Add(host, lookup);
             _ = ForgetAsync(host, lookup);
             return lookup;

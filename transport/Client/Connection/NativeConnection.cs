@@ -120,7 +120,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         }
 
         var connection = new NativeConnection(wire, stream, answer, receiver, options);
-        OwnThread.Start("dengine-client", connection.Receive);
+        DedicatedThread.Start("dengine-client", connection.Receive);
         return connection;
     }
 

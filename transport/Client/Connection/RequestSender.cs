@@ -120,7 +120,7 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
     /// <summary>Hands sending over to the dedicated thread. The caller must hold the lock.</summary>
     private void HandToThread()
     {
-        if (!_hasThread) OwnThread.Start("dengine-send", SendOnThread);
+        if (!_hasThread) DedicatedThread.Start("dengine-send", SendOnThread);
         (_hasThread, _isSending) = (true, true);
         _threadWork.Release();
     }

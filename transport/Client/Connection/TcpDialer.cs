@@ -34,7 +34,7 @@ internal static class TcpDialer
         {
             return await DialAsync(host, port, options, OpenAndGreetAsync, cancellationToken).ConfigureAwait(false);
         }
-        catch (TlsException error) when (error.IsUnanswered && options.Tls is { AllowsClearText: true })
+        catch (TlsException error) when (error.HasNoCertificate && options.Tls is { AllowsClearText: true })
         {
             return await DialStreamAsync(host, port, options with { Tls = null }, greet, cancellationToken).ConfigureAwait(false);
         }

@@ -19,12 +19,12 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 
     public async IAsyncEnumerable<KeyValueEntry?> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        Sighting seen = await ReadAsync(0, cancellationToken).ConfigureAwait(false);
+        Observation seen = await ReadAsync(0, cancellationToken).ConfigureAwait(false);
         yield return seen.Leader;
         while (true)
         {
             using var closing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            IAsyncEnumerator<Sighting> sightings = FollowAsync(seen, closing.Token).GetAsyncEnumerator(closing.Token);
+            IAsyncEnumerator<Observation> sightings = FollowAsync(seen, closing.Token).GetAsyncEnumerator(closing.Token);
             Task<bool> next = Task.FromResult(true);
             try
             {
@@ -32,7 +32,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
                 {
                     KeyValueEntry? before = seen.Leader;
                     next = sightings.MoveNextAsync().AsTask();
-                    Sighting? polled = await PollUnlessWatchedAsync(next, seen, cancellationToken).ConfigureAwait(false);
+                    Observation? polled = await PollUnlessWatchedAsync(next, seen, cancellationToken).ConfigureAwait(false);
                     (seen, isFollowing) = (polled ?? sightings.Current, polled is null);
                     if (seen.Leader?.Revision != before?.Revision) yield return seen.Leader;
                 }
@@ -50,7 +50,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// <returns>
     /// Null if the watch has delivered the next observation. Otherwise, the watch has failed or is late, and the result is the current leader.
     /// </returns>
-    private async Task<Sighting?> PollUnlessWatchedAsync(Task<bool> watched, Sighting seen, CancellationToken cancellationToken)
+    private async Task<Observation?> PollUnlessWatchedAsync(Task<bool> watched, Observation seen, CancellationToken cancellationToken)
     {
         // When a read finds a change, give the watch one more interval to deliver it, because the watch also reports the leaders in between.
         for (bool hasChanged = false; ;)
@@ -59,7 +59,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
             cancellationToken.ThrowIfCancellationRequested();
             if (watched.IsCompleted) break;
             if (await StillLeadsAsync(seen, cancellationToken).ConfigureAwait(false)) continue;
-            Sighting present = await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
+            Observation present = await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
             if (hasChanged && !watched.IsCompleted) return present;
             hasChanged = present.Leader?.Revision != seen.Leader?.Revision;
         }
@@ -72,7 +72,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         {
             // The next watch starts at the current revision.
         }
-        catch (DEngineException error) when (PassingErrors.OfRead(error))
+        catch (DEngineException error) when (TransientErrors.IsTransientForRead(error))
         {
             // If the problem is more than a lack of watch capacity, the read below throws.
             await Task.Delay(RejectedWatchPause, cancellationToken).ConfigureAwait(false);
@@ -83,7 +83,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 
     /// <summary>Checks whether the leader is unchanged. It reads only the leader's key, because finding the leader scans the whole queue.</summary>
     /// <returns>False if the leader has changed, if the read fails, or if the read is older than the observation.</returns>
-    private async Task<bool> StillLeadsAsync(Sighting seen, CancellationToken cancellationToken)
+    private async Task<bool> StillLeadsAsync(Observation seen, CancellationToken cancellationToken)
     {
         if (seen.Leader is not { } leader) return false;
         try
@@ -102,14 +102,14 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// Reads the current leader. A response that is older than the last observation comes from a restored cluster, or from one that is configured to ignore the
     /// requested consistency.
     /// </summary>
-    private async Task<Sighting> ReadAfterAsync(Sighting seen, CancellationToken cancellationToken)
+    private async Task<Observation> ReadAfterAsync(Observation seen, CancellationToken cancellationToken)
     {
-        Sighting present = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
+        Observation present = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
         if (present.Revision >= seen.Revision) return present;
         return await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false) ? seen : throw StoreErrors.HistoryChanged();
     }
 
-    private async IAsyncEnumerable<Sighting> FollowAsync(Sighting seen, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Observation> FollowAsync(Observation seen, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         KeyWatch watch = await client.OpenWatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
@@ -126,7 +126,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// Returns whether the observation belongs to the cluster's current lineage. A watch ends at a restore that happens after it has started, but cannot detect
     /// an earlier one.
     /// </summary>
-    private async Task<bool> IsOfThisHistoryAsync(Sighting seen, CancellationToken cancellationToken)
+    private async Task<bool> IsOfThisHistoryAsync(Observation seen, CancellationToken cancellationToken)
     {
         try
         {
@@ -143,7 +143,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// Reads the leader, and retries through a failover, as the watch does. A node that is not ready may have stopped permanently, so that error is thrown
     /// immediately.
     /// </summary>
-    private async Task<Sighting> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
+    private async Task<Observation> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
         {
@@ -151,21 +151,21 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
             {
                 return await ReadAsync(revision, cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (PassingErrors.OfRead(error) && error is not NotReadyException && Stopwatch.GetElapsedTime(start) < OutageMax)
+            catch (DEngineException error) when (TransientErrors.IsTransientForRead(error) && error is not NotReadyException && Stopwatch.GetElapsedTime(start) < OutageMax)
             {
-                await Task.Delay(PassingErrors.Pause, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(TransientErrors.RetryDelay, cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
     /// <summary>Reads the leader at a revision, where 0 means the current one. Every node that has reached a revision returns the same result for it.</summary>
-    private async Call<Sighting> ReadAsync(long revision, CancellationToken cancellationToken)
+    private async Call<Observation> ReadAsync(long revision, CancellationToken cancellationToken)
     {
         RangeOptions options = LockQueue.Owner with { Revision = revision, Consistency = revision == 0 ? ReadConsistency.Linearizable : ReadConsistency.Eventual };
         RangeResult page = await Call.Of(client.GetRangeAsync(queue.Keys, options, cancellationToken));
         if (page.Entries is [var owner]) queue.ThrowUnlessContender(owner);
-        return new Sighting(page.Entries is [var leader] ? leader : null, page.Revision);
+        return new Observation(page.Entries is [var leader] ? leader : null, page.Revision);
     }
 
-    private readonly record struct Sighting(KeyValueEntry? Leader, long Revision);
+    private readonly record struct Observation(KeyValueEntry? Leader, long Revision);
 }

@@ -61,11 +61,11 @@ public sealed class KeyLease : IAsyncDisposable
 
     internal Loss Loss { get; } = new();
 
-    /// <summary>Raised when a renewal attempt has finished, which may have increased <see cref="TrustLeft"/>. A handler must not block.</summary>
+    /// <summary>Raised when a renewal attempt has finished, which may have increased <see cref="TimeUntilLost"/>. A handler must not block.</summary>
     internal event Action? Renewed;
 
     /// <summary>The time until <see cref="Lost"/> is canceled, unless another renewal succeeds.</summary>
-    internal TimeSpan TrustLeft
+    internal TimeSpan TimeUntilLost
     {
         get
         {
@@ -214,7 +214,7 @@ public sealed class KeyLease : IAsyncDisposable
         catch (Exception error)
         {
             // The revocation is also retried after its own timeout and when a disk is full, because others are waiting for the lease's keys to be deleted.
-            bool mayPass = PassingErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
+            bool mayPass = TransientErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
 
             // A stopped node does not come back, and a retry timer would keep it in memory.
             if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);

@@ -76,7 +76,7 @@ internal sealed class KeyMonitor
     /// <param name="isWatched">Whether to watch the keys. Pass false if detecting a deletion a few seconds later is enough.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="DEngineException">The store rejects the reads, or has not responded to any of them for the lease's time to live.</exception>
-    public async Call<bool> UntilGoneAsync(
+    public async Call<bool> WaitForDeletionAsync(
         IEnumerable<(ReadOnlyMemory<byte> Key, long CreateRevision)> keys, long seenAt, KeyLease lease, bool isWatched, CancellationToken cancellationToken)
     {
         var outcome = new CallSource<bool>();
@@ -226,7 +226,7 @@ internal sealed class KeyMonitor
 
     private void OnReadFailed(FollowedKey key, Exception error)
     {
-        bool mayPass = error is OperationCanceledException || (PassingErrors.IsTransientForIdempotentWrite(error) && !key.Lease.HasNodeStopped);
+        bool mayPass = error is OperationCanceledException || (TransientErrors.IsTransientForIdempotentWrite(error) && !key.Lease.HasNodeStopped);
         lock (_gate) key.ReadError = error is OperationCanceledException ? null : error;
         if (!mayPass && !key.ToleratesRejections) End(key, error);
     }

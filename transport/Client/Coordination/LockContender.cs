@@ -91,8 +91,8 @@ internal sealed class LockContender : IAsyncDisposable
     }
 
     /// <summary>Waits until one of the keys that this contender read at a revision has been deleted.</summary>
-    public Call<bool> UntilOneLeavesAsync(IEnumerable<KeyValueEntry> ahead, long seenAt, CancellationToken cancellationToken) =>
-        _monitor.UntilGoneAsync(ahead.Select(static entry => (entry.Key, entry.CreateRevision)), seenAt, _lease, isWatched: true, cancellationToken);
+    public Call<bool> WaitForAnyDeletionAsync(IEnumerable<KeyValueEntry> ahead, long seenAt, CancellationToken cancellationToken) =>
+        _monitor.WaitForDeletionAsync(ahead.Select(static entry => (entry.Key, entry.CreateRevision)), seenAt, _lease, isWatched: true, cancellationToken);
 
     public ValueTask DisposeAsync()
     {
@@ -101,7 +101,7 @@ internal sealed class LockContender : IAsyncDisposable
         return new ValueTask(_leaving.Value);
     }
 
-    private bool IsWorthRepeating(DEngineException error) => PassingErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
+    private bool IsWorthRepeating(DEngineException error) => TransientErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
 
     private async Call<bool> ContendAsync(byte[] value, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -131,7 +131,7 @@ internal sealed class LockContender : IAsyncDisposable
                 }
 
                 _queue.ThrowUnlessContender(predecessor);
-                if (!await WaitAsync(token => UntilOneLeavesAsync([predecessor], seen.Revision, token))) return false;
+                if (!await WaitAsync(token => WaitForAnyDeletionAsync([predecessor], seen.Revision, token))) return false;
             }
             catch (DEngineException error) when (IsWorthRepeating(error) || error is RevisionCompactedException)
             {

@@ -58,7 +58,7 @@ internal static class LostTokens
         return true;
     }
 
-    private static void StartThread() => OwnThread.Start("dengine-lost", Run);
+    private static void StartThread() => DedicatedThread.Start("dengine-lost", Run);
 
     private static void Run()
     {

@@ -27,7 +27,7 @@ internal readonly struct StoreCaller(IKeyValueClient client)
         using CancellationTokenRegistration relaying = cancellationToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), relay);
         try
         {
-            return await Call.Of(await Call.Of(OwnThread.RunAsync(() => call(decorator, relay.Token).AsTask())));
+            return await Call.Of(await Call.Of(DedicatedThread.RunAsync(() => call(decorator, relay.Token).AsTask())));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

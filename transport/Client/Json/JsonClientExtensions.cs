@@ -75,7 +75,7 @@ public static class JsonClientExtensions
         if (await reading is not { } stored) return null;
 
         // Converters and constructors are the application's code.
-        return isOnCallersThread ? Parse() : await OwnThread.RunUnlessPoolDoesAsync(Parse);
+        return isOnCallersThread ? Parse() : await DedicatedThread.RunOnPoolOrThreadAsync(Parse);
 
         JsonEntry<T> Parse() => new(stored.Json(type), stored);
     }

@@ -51,7 +51,7 @@ internal static class StoredJson
     {
         try
         {
-            return TextMark.ToUtf8(json);
+            return ByteOrderMark.ToUtf8(json);
         }
         catch (DecoderFallbackException)
         {

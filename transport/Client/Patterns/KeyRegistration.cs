@@ -47,7 +47,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     private readonly byte[] _key;
     private readonly TimeSpan _timeToLive;
     private readonly Action<Exception>? _onError;
-    private readonly Background _keeping = new();
+    private readonly RestartingWorker _keeping = new();
     private readonly Lazy<Task> _disposal;
 
     /// <summary>Allows one put at a time, so that an older value cannot overwrite a newer one.</summary>
@@ -97,7 +97,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
             + "was written. Give each process its own key, or register again to take the key back.");
     }
 
-    /// <inheritdoc cref="Background.StartAsync"/>
+    /// <inheritdoc cref="RestartingWorker.StartAsync"/>
     internal async Task StartAsync(bool isPatient, CancellationToken cancellationToken)
     {
         try
@@ -200,7 +200,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         {
             try
             {
-                await KeyMonitor.Of(_client).UntilGoneAsync([(_key, KeyPoller.AnyCreateRevision)], seenAt, lease, isWatched: false, cancellationToken);
+                await KeyMonitor.Of(_client).WaitForDeletionAsync([(_key, KeyPoller.AnyCreateRevision)], seenAt, lease, isWatched: false, cancellationToken);
                 return;
             }
             catch (PermissionDeniedException denied)

@@ -67,7 +67,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private readonly KeyRange _keys;
     private readonly Func<KeyValueEntry, T> _read;
     private readonly Action<Exception>? _onError;
-    private readonly Background _following = new();
+    private readonly RestartingWorker _following = new();
 
     /// <summary>The published state, or null if nothing has been read yet.</summary>
     private volatile Published? _published;
@@ -98,7 +98,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// </summary>
     public Exception? Error => _error ?? _following.Stall ?? StuckRead;
 
-    private NotReadyException? StuckRead => Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= Background.StallMax
+    private NotReadyException? StuckRead => Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= RestartingWorker.StallMax
         ? new("The view is not being updated: the function that converts its values has not returned for several seconds. That function must not block.")
         : null;
 
@@ -160,7 +160,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// </summary>
     public void Dispose() => _ = _following.StopAsync();
 
-    /// <inheritdoc cref="Background.StartAsync"/>
+    /// <inheritdoc cref="RestartingWorker.StartAsync"/>
     internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) => _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
 
     private static InvalidRequestException RestoredDuringWait(long revision) => new(

@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>Follows a range for a caller that keeps a copy of it. <see cref="Background"/> restarts it when it fails.</summary>
+/// <summary>Follows a range for a caller that keeps a copy of it. <see cref="RestartingWorker"/> restarts it when it fails.</summary>
 internal static class RangeFollower
 {
     /// <summary>

@@ -45,9 +45,9 @@ public static class UpdateExtensions
                     key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
                 if (swap.Succeeded) return swap.Revision;
             }
-            catch (DEngineException error) when (isInTurn && PassingErrors.IsTransientForIdempotentWrite(error))
+            catch (DEngineException error) when (isInTurn && TransientErrors.IsTransientForIdempotentWrite(error))
             {
-                turn.LetOthersTry();
+                turn.ReleaseWaiters();
                 throw;
             }
 

@@ -33,7 +33,7 @@ internal sealed class UpdateTurn : IDisposable
     }
 
     /// <summary>Waits until the caller may make one attempt.</summary>
-    /// <returns>True if it is the caller's turn, or false if <see cref="LetOthersTry"/> has let it try out of turn.</returns>
+    /// <returns>True if it is the caller's turn, or false if <see cref="ReleaseWaiters"/> has let it try out of turn.</returns>
     public ValueTask<bool> WaitAsync(CancellationToken cancellationToken)
     {
         lock (_lines)
@@ -47,7 +47,7 @@ internal sealed class UpdateTurn : IDisposable
     /// <summary>
     /// Gives each waiting caller one attempt out of turn. In an outage they then fail together, instead of after one timeout for each caller ahead of them.
     /// </summary>
-    public void LetOthersTry()
+    public void ReleaseWaiters()
     {
         lock (_lines)
         {

@@ -55,6 +55,6 @@ internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.Run
     {
         if (Interlocked.Exchange(ref _continuation, Over) is not { } continuation) return;
         if (RuntimeHelpers.TryEnsureSufficientExecutionStack()) continuation();
-        else OwnThread.Start("dengine-calls", continuation.Invoke);
+        else DedicatedThread.Start("dengine-calls", continuation.Invoke);
     }
 }

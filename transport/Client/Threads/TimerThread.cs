@@ -19,7 +19,7 @@ internal sealed class TimerThread : TimeProvider
     public TimerThread(Func<TimeSpan> now)
     {
         _now = now;
-        OwnThread.Start("dengine-timers", Run);
+        DedicatedThread.Start("dengine-timers", Run);
     }
 
     public static TimerThread Shared { get; } = new(static () => BootClock.Now);

@@ -33,7 +33,7 @@ internal static class CertificateChecks
     /// <summary>Checks that a server certificate's names can be decoded. The names in a client certificate are never read, so they may be anything.</summary>
     public static string? CheckNames(X509Certificate2 certificate) => UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
 
-    public static string? CheckMark(X509Certificate2 certificate) =>
+    public static string? CheckMemberUsages(X509Certificate2 certificate) =>
         IsMember(certificate) ? null : "is not a member certificate: its extended key usage must include both serverAuth and clientAuth";
 
     /// <summary>

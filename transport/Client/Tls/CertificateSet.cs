@@ -66,7 +66,7 @@ internal sealed class CertificateSet
         return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
     }
 
-    /// <summary>Creates the chain policy for a handshake, whose validation callback must call <see cref="CheckShown"/>.</summary>
+    /// <summary>Creates the chain policy for a handshake, whose validation callback must call <see cref="CheckRemoteCertificate"/>.</summary>
     public X509ChainPolicy CreatePolicy() => TrustAnchors.CreatePolicy(Authorities);
 
     /// <summary>
@@ -77,7 +77,7 @@ internal sealed class CertificateSet
     /// <param name="chain">The chain that was passed to the validation callback. Its policy contains the intermediates that were sent.</param>
     /// <param name="errors">The errors that were passed to the validation callback.</param>
     /// <param name="usage">The remote side's role: <see cref="CertificateChecks.ServerUsage"/> or <see cref="CertificateChecks.ClientUsage"/>.</param>
-    public string? CheckShown(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string usage) =>
+    public string? CheckRemoteCertificate(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string usage) =>
         shown is not X509Certificate2 certificate || chain is null ? "is missing"
         : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
         : Authorities is null ? CertificatePath.Rejected(chain, certificate).Problem

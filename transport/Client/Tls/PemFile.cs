@@ -66,7 +66,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             { Encryption: { } header } => (key.Label, EncryptedKeys.DecryptTraditional(key.Data, header, password.Text ?? "")),
             _ => (key.Label, key.Data),
         };
-        return PemEncoding.WriteString(label, plain ?? throw password.DoesNotOpen(Path, "the key is not an RSA or ECDSA key encrypted with AES or 3DES"));
+        return PemEncoding.WriteString(label, plain ?? throw password.CreateOpenError(Path, "the key is not an RSA or ECDSA key encrypted with AES or 3DES"));
     }
 
     /// <summary>Decodes a certificate's names and dates now. .NET decodes them on first use, which must not happen in a running node.</summary>

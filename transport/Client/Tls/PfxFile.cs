@@ -25,7 +25,7 @@ internal static class PfxFile
     {
         // The environment variable may be set for a different file, while this one has no password.
         X509Certificate2Collection all = TryLoad(file, password.Text) ?? (password.Text is null ? null : TryLoad(file, password: null))
-            ?? throw password.DoesNotOpen(file.Path, OtherCauses);
+            ?? throw password.CreateOpenError(file.Path, OtherCauses);
         X509Certificate2[] withKey = [.. all.Where(certificate => certificate.HasPrivateKey)];
         return withKey is [var own]
             ? (PemFile.Decoded(own), [.. all.Where(certificate => !certificate.HasPrivateKey).Select(PemFile.Decoded)])

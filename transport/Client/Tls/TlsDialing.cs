@@ -40,7 +40,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     isAnswered = true;
-                    problem = set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity((X509Certificate2)shown!, host);
+                    problem = set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity((X509Certificate2)shown!, host);
                     return problem is null;
                 },
             }, cancellationToken).ConfigureAwait(false);
@@ -54,11 +54,11 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             string reason = problem is not null ? $"its certificate {problem}"
                 : error is IOException ? "it closed the connection during the TLS handshake; is TLS enabled on that node (tls.enable_tls)?"
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
-            throw new TlsException(reason, error) { IsUnanswered = !isAnswered, IsRejection = problem is not null };
+            throw new TlsException(reason, error) { HasNoCertificate = !isAnswered, IsRejection = problem is not null };
         }
     }
 
     /// <summary>Checks the remote certificate's identity. The host name is checked here, because a wildcard address stands for several names.</summary>
     private string? CheckIdentity(X509Certificate2 certificate, string host) =>
-        CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMark(certificate) : null);
+        CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMemberUsages(certificate) : null);
 }

@@ -6,7 +6,7 @@ namespace DEngine.Tls;
 internal sealed class TlsException(string reason, Exception? cause = null) : IOException(reason, cause)
 {
     /// <summary>Whether the remote side presented no certificate, in which case it may not support TLS at all.</summary>
-    public bool IsUnanswered { get; init; }
+    public bool HasNoCertificate { get; init; }
 
     /// <summary>Whether one side has explicitly rejected the other. Otherwise, the connection may simply have broken.</summary>
     public bool IsRejection { get; init; }

@@ -50,7 +50,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         do
         {
             var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = prefix, Delimiter = "/", MaxKeys = limits.PageFiles, ContinuationToken = token };
-            ListObjectsV2Response page = _session.Call("s3:ListBucket", clients => clients.Usual.ListObjectsV2Async(request), outlastsSilence: token is not null);
+            ListObjectsV2Response page = _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), outlastsSilence: token is not null);
 
             // A listing that ends early would make an older point look like the last one.
             if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))
@@ -71,7 +71,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
             {
                 try
                 {
-                    _ = await clients.Usual.DeleteObjectsAsync(request).ConfigureAwait(false);
+                    _ = await clients.Standard.DeleteObjectsAsync(request).ConfigureAwait(false);
                     return [];
                 }
                 catch (DeleteObjectsException)
@@ -91,7 +91,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
     {
         try
         {
-            _ = _session.Call(DeletePermission, clients => clients.Usual.DeleteObjectAsync(address.Bucket, key));
+            _ = _session.Call(DeletePermission, clients => clients.Standard.DeleteObjectAsync(address.Bucket, key));
         }
         catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
         {

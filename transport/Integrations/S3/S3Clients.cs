@@ -33,8 +33,8 @@ internal sealed class S3Clients : IDisposable
         Region = address.Region ?? Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
             ?? (FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: Endpoint is null) ?? RegionEndpoint.USEast1).SystemName;
         X509ChainPolicy? trust = Endpoint?.Scheme == Uri.UriSchemeHttp ? null : ReadTrust();
-        (_usual, _joining) = (new(limits.Silence, limits.Silence, trust, Proxy), new(limits.Silence, limits.JoiningSilence, trust, Proxy));
-        (Usual, Joining) = (CreateClient(_usual), CreateClient(_joining));
+        (_usual, _joining) = (new(limits.InactivityTimeout, limits.InactivityTimeout, trust, Proxy), new(limits.InactivityTimeout, limits.CompletionInactivityTimeout, trust, Proxy));
+        (Standard, MultipartCompletion) = (CreateClient(_usual), CreateClient(_joining));
     }
 
     /// <summary>The server's endpoint, or null for Amazon S3.</summary>
@@ -44,17 +44,17 @@ internal sealed class S3Clients : IDisposable
 
     public RemoteOnlyProxy Proxy { get; } = new(HttpClient.DefaultProxy);
 
-    public AmazonS3Client Usual { get; }
+    public AmazonS3Client Standard { get; }
 
-    /// <summary>The client for the call that completes a multipart upload. See <see cref="S3Limits.JoiningSilence"/>.</summary>
-    public AmazonS3Client Joining { get; }
+    /// <summary>The client for the call that completes a multipart upload. See <see cref="S3Limits.CompletionInactivityTimeout"/>.</summary>
+    public AmazonS3Client MultipartCompletion { get; }
 
     /// <summary>Sets the credentials. Call it before the first request, and again when the credentials may have changed.</summary>
     public void SignWith(ImmutableCredentials credentials) => _credentials.Current = credentials;
 
     public void Dispose()
     {
-        foreach (IDisposable part in (IDisposable[])[Usual, Joining, _usual, _joining]) part.Dispose();
+        foreach (IDisposable part in (IDisposable[])[Standard, MultipartCompletion, _usual, _joining]) part.Dispose();
     }
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

@@ -26,7 +26,7 @@ internal sealed class S3Download : Stream
         (_session, _key) = (session, key);
         try
         {
-            _response = session.Call(Permission, clients => clients.Usual.GetObjectAsync(session.Address.Bucket, key), outlastsSilence: true);
+            _response = session.Call(Permission, clients => clients.Standard.GetObjectAsync(session.Address.Bucket, key), outlastsSilence: true);
         }
         catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
         {
@@ -97,7 +97,7 @@ internal sealed class S3Download : Stream
     private async Task<GetObjectResponse> ResumeAsync(S3Clients clients)
     {
         var request = new GetObjectRequest { BucketName = _session.Address.Bucket, Key = _key, EtagToMatch = _version, ByteRange = new ByteRange($"bytes={_received}-") };
-        GetObjectResponse rest = await clients.Usual.GetObjectAsync(request).ConfigureAwait(false);
+        GetObjectResponse rest = await clients.Standard.GetObjectAsync(request).ConfigureAwait(false);
         if (rest.ContentLength == _length - _received && rest.ETag == _version) return rest;
         rest.Dispose();
         throw new S3Failure($"The download of {_key} was interrupted after {_received} bytes, and the server did not resume it. Try again.");

@@ -27,7 +27,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 
     public bool IsDenied => kind == S3FailureKind.Denied;
 
-    public static S3Failure OfCall(Exception error, S3CallFacts call)
+    public static S3Failure OfCall(Exception error, S3CallContext call)
     {
         if (Find<TimeoutException>(error) is not null)
             return new S3Failure(
@@ -59,7 +59,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     public static S3Failure OfSettings(Exception error) =>
         new($"The S3 settings are invalid ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
 
-    private static S3Failure OfRejection(AmazonServiceException refusal, S3CallFacts call)
+    private static S3Failure OfRejection(AmazonServiceException refusal, S3CallContext call)
     {
         // If there is no S3 error code, the SDK's message is the whole response body.
         string code = refusal.ErrorCode ?? "";
@@ -144,7 +144,7 @@ internal enum S3FailureKind
 }
 
 /// <summary>The context that is needed to explain a failed call. It is not a record, so that no generated ToString prints the credentials.</summary>
-internal sealed class S3CallFacts(string bucket, S3Clients clients, ImmutableCredentials credentials, string permission, TimeSpan silence)
+internal sealed class S3CallContext(string bucket, S3Clients clients, ImmutableCredentials credentials, string permission, TimeSpan silence)
 {
     public string Bucket => bucket;
 

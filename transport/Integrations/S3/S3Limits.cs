@@ -11,17 +11,17 @@ internal sealed record S3Limits
     /// <summary>
     /// The inactivity timeout: a call fails when no data has been transferred for this long. Its total time is unlimited, so a slow link still succeeds.
     /// </summary>
-    public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan InactivityTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The inactivity timeout while the server assembles the parts of a large file. Some servers copy the parts, and send nothing in the meantime.
     /// </summary>
-    public TimeSpan JoiningSilence { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan CompletionInactivityTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The maximum number of files in one page of a listing.</summary>
     public int PageFiles { get; init; } = 1000;
 
-    /// <summary>The maximum number of files that one call deletes. It is low enough for a slow server to respond within <see cref="Silence"/>.</summary>
+    /// <summary>The maximum number of files that one call deletes. It is low enough for a slow server to respond within <see cref="InactivityTimeout"/>.</summary>
     public int BatchFiles { get; init; } = 100;
 
     /// <summary>

@@ -37,7 +37,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
             }
             catch (Exception error) when (error is not (S3Failure or OutOfMemoryException))
             {
-                S3Failure failure = _isDisposed ? Closed() : S3Failure.OfCall(error, new S3CallFacts(address.Bucket, clients, credentials, permission, limits.Silence));
+                S3Failure failure = _isDisposed ? Closed() : S3Failure.OfCall(error, new S3CallContext(address.Bucket, clients, credentials, permission, limits.InactivityTimeout));
                 failure.IsAfterSuccess = _hasSucceeded;
                 bool mayPass = failure.Kind is S3FailureKind.Passing or S3FailureKind.Busy or S3FailureKind.Skewed
                     || (failure.Kind == S3FailureKind.Silent && outlastsSilence);
@@ -78,7 +78,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
 
         try
         {
-            ImmutableCredentials credentials = preparing.WaitAsync(limits.Silence).GetAwaiter().GetResult();
+            ImmutableCredentials credentials = preparing.WaitAsync(limits.InactivityTimeout).GetAwaiter().GetResult();
             return (_clients!, credentials);
         }
         catch (Exception error) when (error is not (S3Failure or OutOfMemoryException))

@@ -35,7 +35,7 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
     {
         if (_uploadId is null)
         {
-            _ = session.Call(Permission, clients => clients.Usual.PutObjectAsync(new PutObjectRequest
+            _ = session.Call(Permission, clients => clients.Standard.PutObjectAsync(new PutObjectRequest
             {
                 BucketName = Bucket,
                 Key = key,
@@ -48,7 +48,7 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
 
         SendPart();
         var request = new CompleteMultipartUploadRequest { BucketName = Bucket, Key = key, UploadId = _uploadId, PartETags = _sent };
-        _ = session.Call(Permission, clients => clients.Joining.CompleteMultipartUploadAsync(request));
+        _ = session.Call(Permission, clients => clients.MultipartCompletion.CompleteMultipartUploadAsync(request));
         _uploadId = null;
     }
 
@@ -59,7 +59,7 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
         _uploadId = null;
         try
         {
-            _ = session.Call("s3:AbortMultipartUpload", clients => clients.Usual.AbortMultipartUploadAsync(Bucket, key, open));
+            _ = session.Call("s3:AbortMultipartUpload", clients => clients.Standard.AbortMultipartUploadAsync(Bucket, key, open));
         }
         catch (S3Failure)
         {
@@ -74,8 +74,8 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
         if (number > S3Limits.PartsMax)
             throw new S3Failure(
                 $"{key} needs more than the {S3Limits.PartsMax} parts that S3 allows. For a store this large, keep the archive in a directory.");
-        _uploadId ??= session.Call(Permission, clients => clients.Usual.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
-        UploadPartResponse sent = session.Call(Permission, outlastsSilence: number > 1, call: clients => clients.Usual.UploadPartAsync(new UploadPartRequest
+        _uploadId ??= session.Call(Permission, clients => clients.Standard.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
+        UploadPartResponse sent = session.Call(Permission, outlastsSilence: number > 1, call: clients => clients.Standard.UploadPartAsync(new UploadPartRequest
         {
             BucketName = Bucket,
             Key = key,

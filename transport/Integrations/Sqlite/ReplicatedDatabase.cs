@@ -153,7 +153,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     string IDatabaseStateMachine.DescribeRollback(ReadOnlySpan<byte> reply)
     {
-        Rejection rejection = Reply.ReadRejection(reply)!;
+        CommandRejection rejection = Reply.ReadRejection(reply)!;
         return Runner.Failures.Find(rejection.Index)?.Cause is { } cause ? $"{cause.GetType().Name}: {cause.Message}" : rejection.ToException(null).Message;
     }
 

@@ -57,7 +57,7 @@ public sealed partial class EmbeddedEngine
         if (configuration.Options is { } options && services?.LoggerFactory is { } loggers)
         {
             // These lines come first, because they can explain a startup that fails.
-            using var forgiving = new ForgivingLoggers(loggers);
+            using var forgiving = new SafeLoggerFactory(loggers);
             ILogger log = forgiving.CreateLogger(EngineLog.EngineCategory);
             options.Section?.LogMembers(log, options);
             RelativePaths.Log(log, options, services);

@@ -246,7 +246,7 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>
     /// Returns the number of reads with the specified consistency level that were accepted from the application and from clients since startup.
     /// </summary>
-    public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]) + Requests.GetsAtOnce(consistency);
+    public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]) + Requests.SynchronousGets(consistency);
 
     /// <summary>Gets the number of bytes of the log and snapshots that the background scrub has verified against their checksums since startup.</summary>
     public long ScrubbedBytes => Interlocked.Read(ref _scrubbedBytes);
@@ -396,7 +396,7 @@ public sealed partial class EngineMetrics : IDisposable
         group series by (series.Method, series.Outcome) into alike
         select new Measurement<long>(
             alike.Sum(static series => series.Count),
-            new("face", RequestSummary.NameOf(alike.Key.Method.Face)), new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
+            new("face", RequestSummary.NameOf(alike.Key.Method.FrontEnd)), new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
 
     private IEnumerable<Measurement<long>> ObserveDialFailures() =>
         DialFailures.Select(static failures => new Measurement<long>(failures.Value, new KeyValuePair<string, object?>("member", failures.Key)));

@@ -76,7 +76,7 @@ public sealed record EngineServices
     /// The startup progress, which the health checks report. It is set together with the node's own HTTP API, and the node's port then serves those health
     /// checks during startup too.
     /// </summary>
-    internal StartProgress? Progress { get; init; }
+    internal StartupProgress? Progress { get; init; }
 
     /// <summary>Tracks the running calls into the application's state machines. It is null if these services belong to a tool instead of a node.</summary>
     internal DEngine.StateMachines.RunningCalls? RunningCalls { get; init; }
@@ -110,7 +110,7 @@ public sealed record EngineServices
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
     /// <summary>Identifies the machine's current boot, which memory-first persistence relies on. Tests change it to simulate a power failure.</summary>
-    internal long MachineRun { get; init; } = DEngine.Engine.MachineRun.Id;
+    internal long MachineRun { get; init; } = DEngine.Engine.MachineBoot.Id;
 
     /// <summary>
     /// How long a stopping leader waits for the handlers of its last leader change, and then for its successor. Tests increase it, because they may run on a

@@ -40,7 +40,7 @@ public sealed partial class TcpPort
             // A connection that cannot stay open uses HTTP/1.1, in which it can be recognized as a health check, or rejected.
             bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionAuthentication.Of(socket)?.MayStay() == true);
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
-            if (tls is { Certificate: not null, Rejection: null }) ConnectionAuthentication.Of(socket)?.Prove();
+            if (tls is { Certificate: not null, Rejection: null }) ConnectionAuthentication.Of(socket)?.MarkAuthenticated();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
             if (tls.Rejection is { } refusal)
             {

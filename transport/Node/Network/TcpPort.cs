@@ -383,7 +383,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             return login is not { IsRejected: true };
         }
 
-        login?.Prove();
+        login?.MarkAuthenticated();
         if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
         else _places.OnGuest(socket);
         return true;

@@ -13,7 +13,7 @@ internal static class ArgumentErrors
     public static IReadOnlyList<string> Of(ParseResult parsed, IReadOnlyList<string> arguments)
     {
         Command command = parsed.CommandResult.Command;
-        if (parsed.Action is ParseErrorAction or HelpAction && NearMisses.ErrorOf(parsed.RootCommandResult.Command, arguments) is { } miss)
+        if (parsed.Action is ParseErrorAction or HelpAction && CommandSuggestions.ErrorOf(parsed.RootCommandResult.Command, arguments) is { } miss)
             return [miss];
         if (parsed.Action is HelpAction)
             return AmbiguousHelp(parsed) is { } help ? [help] : [];
@@ -62,7 +62,7 @@ internal static class ArgumentErrors
             _ when command is RootCommand && parsed.Tokens.Count > 1 => ": options must come after the command",
             (_, "--write-out") => " (did you mean --json?)",
             (_, "--command-timeout" or "--dial-timeout") => " (did you mean --timeout?)",
-            _ => NearMisses.Nearest(name, command.Options.Where(option => !option.Hidden).Select(option => option.Name)) is { } meant
+            _ => CommandSuggestions.Nearest(name, command.Options.Where(option => !option.Hidden).Select(option => option.Name)) is { } meant
                 ? $" (did you mean {meant}?)"
                 : "",
         };

@@ -28,7 +28,7 @@ internal sealed class CheckCommand(Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed)
     {
-        if (_arguments.Read(parsed, ReadingPurpose.Check) is not var (result, options, _)) return ExitCode.WrongUse;
+        if (_arguments.Read(parsed, ReadingPurpose.Check) is not var (result, options, _)) return ExitCode.UsageError;
         foreach (string notice in NodeProcess.Gather(result.Notices))
             terminal.Warn(notice);
         if (await new ListenReport(options.Cluster, NameResolver.Default).PredictWarningAsync().ConfigureAwait(false) is { } warning)
@@ -39,7 +39,7 @@ internal sealed class CheckCommand(Terminal terminal)
         }
         catch (IOException changed)
         {
-            return terminal.Fail(ExitCode.WrongUse, changed.Message);
+            return terminal.Fail(ExitCode.UsageError, changed.Message);
         }
 
         terminal.Out.WriteLine($"the configuration of node {options.Cluster.NodeId} is valid");

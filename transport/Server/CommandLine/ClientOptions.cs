@@ -106,7 +106,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         }
         catch (ArgumentException e) when (login is not null)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, $"--user: {e.Message}");
+            throw new CommandFailedException(ExitCode.UsageError, $"--user: {e.Message}");
         }
     }
 

@@ -220,7 +220,7 @@ internal sealed partial class ClusterClient : IDisposable
     {
         if (Waits)
             return;
-        if (await survey.IsDesertedAsync().ConfigureAwait(false))
+        if (await survey.AreAllUnreachableAsync().ConfigureAwait(false))
             throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints or the certificates, or add --wait").ConfigureAwait(false);
         if (now < ConnectingTime)
             return;
@@ -290,7 +290,7 @@ internal sealed partial class ClusterClient : IDisposable
             string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refused the connection"
                 : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a host name that cannot be resolved"
                 : e.InnerException is TlsException tls
-                    ? $"cannot be reached over TLS: {tls.Message}{(tls.IsUnanswered ? "" : " (check --cacert and --endpoints)")}"
+                    ? $"cannot be reached over TLS: {tls.Message}{(tls.HasNoCertificate ? "" : " (check --cacert and --endpoints)")}"
                 : $"cannot be reached: {e.InnerException?.Message}";
             return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? TryEnd.Broken : TryEnd.NotSent);
         }

@@ -95,11 +95,11 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         int exitCode = (error.Error, reply.Status) switch
         {
             (ErrorCodes.KeyNotFound or ErrorCodes.LeaseNotFound, _) => ExitCode.No,
-            (ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied, _) => ExitCode.WrongUse,
+            (ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied, _) => ExitCode.UsageError,
             (_, HttpStatusCode.Conflict or HttpStatusCode.Gone or HttpStatusCode.UnprocessableEntity) => ExitCode.No,
             (_, HttpStatusCode.GatewayTimeout or HttpStatusCode.InsufficientStorage or HttpStatusCode.InternalServerError) => ExitCode.Unreachable,
             ("unexpected", _) => ExitCode.Unreachable,
-            _ => ExitCode.WrongUse,
+            _ => ExitCode.UsageError,
         };
         return Report(exitCode, error, isJson);
     }

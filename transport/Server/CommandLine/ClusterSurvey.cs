@@ -17,7 +17,7 @@ internal readonly record struct Attempt(ClusterReply? Reply, string Failure, Try
 internal sealed class ClusterSurvey
 {
     private readonly IReadOnlyList<NodeAddress> _endpoints;
-    private readonly Task<Sign>[] _signs;
+    private readonly Task<ProbeResult>[] _signs;
 
     /// <param name="endpoints">The endpoints, in the order that the user gave.</param>
     /// <param name="get">Requests a path from an endpoint, with a short timeout.</param>
@@ -33,7 +33,7 @@ internal sealed class ClusterSurvey
     /// </summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {
-        Sign sign = await _signs[endpoint].ConfigureAwait(false);
+        ProbeResult sign = await _signs[endpoint].ConfigureAwait(false);
         return sign.IsReady || (sign.Attempt.Reply is not null && IsAmongBest(sign, await AllAsync().ConfigureAwait(false)));
     }
 
@@ -43,7 +43,7 @@ internal sealed class ClusterSurvey
         && (view.Leader is null || MissingOf(view, await AllAsync().ConfigureAwait(false)) is not null);
 
     /// <summary>Returns whether no process accepts a connection at any endpoint.</summary>
-    public async Task<bool> IsDesertedAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
+    public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
 
     public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.Reply is null);
 
@@ -63,7 +63,7 @@ internal sealed class ClusterSurvey
     /// </summary>
     public async Task<string?> MissingMajorityAsync()
     {
-        Sign[] signs = await AllAsync().ConfigureAwait(false);
+        ProbeResult[] signs = await AllAsync().ConfigureAwait(false);
         string?[] missing = [.. signs.Where(sign => sign.Attempt.Reply is not null && IsAmongBest(sign, signs))
             .Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
@@ -79,17 +79,17 @@ internal sealed class ClusterSurvey
         _ => $"{Environment.NewLine}  {sign.Attempt.Failure}",
     }));
 
-    private static bool IsAmongBest(Sign sign, Sign[] signs) =>
+    private static bool IsAmongBest(ProbeResult sign, ProbeResult[] signs) =>
         sign.IsReady || !signs.Any(
             other => other.IsReady || ((sign.CountsForNothing || sign.IsUnavailable) && other is { View: not null, CountsForNothing: false }));
 
-    private Task<Sign[]> AllAsync() => Task.WhenAll(_signs);
+    private Task<ProbeResult[]> AllAsync() => Task.WhenAll(_signs);
 
     /// <summary>
     /// Describes the missing voters, or returns null if a majority is available. A voter that has just frozen is still connected to the others, so it also
     /// counts as missing if it did not respond to this survey.
     /// </summary>
-    private string? MissingOf(ClusterResponseBody view, Sign[] signs)
+    private string? MissingOf(ClusterResponseBody view, ProbeResult[] signs)
     {
         MemberResponseBody[] voters = [.. view.Members.Where(member => member.Voter)];
         MemberResponseBody[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
@@ -108,7 +108,7 @@ internal sealed class ClusterSurvey
         bool LacksDirectory(MemberResponseBody voter) =>
             voter.Problem == EngineMember.Replaced || (SignOf(voter) is { CountsForNothing: true } sign && sign.View != view);
 
-        Sign? SignOf(MemberResponseBody voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
+        ProbeResult? SignOf(MemberResponseBody voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
     }
 
     private static bool IsSamePlace(NodeAddress endpoint, string? member)
@@ -118,13 +118,13 @@ internal sealed class ClusterSurvey
         static NodeAddress Dialled(NodeAddress named) => named.Host is "0.0.0.0" or "::" or "::1" or "localhost" ? named with { Host = "127.0.0.1" } : named;
     }
 
-    private static async Task<Sign> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)
+    private static async Task<ProbeResult> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)
     {
         Attempt ready = await get(endpoint, "/readyz").ConfigureAwait(false);
         if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } refusal || ClusterClient.ReadError(refusal).Error != ErrorCodes.NotReady)
-            return new Sign(ready, null);
+            return new ProbeResult(ready, null);
         Attempt view = await get(endpoint, "/cluster?view=own").ConfigureAwait(false);
-        return new Sign(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody) : null)
+        return new ProbeResult(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody) : null)
         {
             IsUnavailable = view.Reply is { Status: HttpStatusCode.ServiceUnavailable },
         };
@@ -132,7 +132,7 @@ internal sealed class ClusterSurvey
 
     /// <param name="Attempt">The result of the request to /readyz.</param>
     /// <param name="View">The node's own view of the cluster, if the node is not ready.</param>
-    private sealed record Sign(Attempt Attempt, ClusterResponseBody? View)
+    private sealed record ProbeResult(Attempt Attempt, ClusterResponseBody? View)
     {
         /// <summary>Whether the node cannot even report its view, for example because it is starting or has no users to check the caller against.</summary>
         public bool IsUnavailable { get; init; }

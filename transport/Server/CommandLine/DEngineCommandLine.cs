@@ -28,12 +28,12 @@ internal static class DEngineCommandLine
         if (arguments.Count == 0)
         {
             HelpOverview.Write(terminal.Error, Groups(terminal));
-            return ExitCode.WrongUse;
+            return ExitCode.UsageError;
         }
 
         // The runtime has replaced bytes that are not valid UTF-8 with this character, so different keys would become the same key.
         if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
-            return terminal.Fail(ExitCode.WrongUse, "an argument is not valid UTF-8; pass a binary value on standard input (-) or with --file");
+            return terminal.Fail(ExitCode.UsageError, "an argument is not valid UTF-8; pass a binary value on standard input (-) or with --file");
 
         if (arguments[0] == "help")
             arguments = [.. arguments.Skip(1), "--help"];
@@ -49,7 +49,7 @@ internal static class DEngineCommandLine
         {
             foreach (string mistake in mistakes)
                 terminal.Warn(mistake);
-            return ExitCode.WrongUse;
+            return ExitCode.UsageError;
         }
 
         if (parsed.Action is HelpAction && parsed.CommandResult.Command is RootCommand)

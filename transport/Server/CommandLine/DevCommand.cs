@@ -31,7 +31,7 @@ internal sealed class DevCommand(Terminal terminal)
     {
         string address = given.All(char.IsAsciiDigit) ? $"127.0.0.1:{given}" : given;
         if (!NodeAddress.TryParse(address, out _) && !AddressType.HasPortZero(address))
-            return terminal.Fail(ExitCode.WrongUse, $"--listen: found {ScreenText.Quote(given)}, allowed: HOST:PORT or PORT, such as {AddressDefault}");
+            return terminal.Fail(ExitCode.UsageError, $"--listen: found {ScreenText.Quote(given)}, allowed: HOST:PORT or PORT, such as {AddressDefault}");
         try
         {
             DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-dev-");
@@ -46,7 +46,7 @@ internal sealed class DevCommand(Terminal terminal)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(ExitCode.WrongUse,
+            return terminal.Fail(ExitCode.UsageError,
                 $"dev: cannot create or remove a temporary directory in {Path.GetTempPath()} (set TMPDIR to use another location): {e.Message}");
         }
     }
@@ -62,7 +62,7 @@ internal sealed class DevCommand(Terminal terminal)
             Cluster = { NodeId = 1, ListenAddress = address, InitialCluster = [member], DbRootDir = Path.Combine(directory, "db"), LogDir = Path.Combine(directory, "logs") },
         });
         if (configuration.Options is not { } options)
-            return terminal.Fail(ExitCode.WrongUse, string.Join('\n', configuration.Mistakes));
+            return terminal.Fail(ExitCode.UsageError, string.Join('\n', configuration.Mistakes));
 
         return await new NodeProcess(configuration, options, terminal, LogLevel.Warning)
         {

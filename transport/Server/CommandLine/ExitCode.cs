@@ -9,7 +9,7 @@ internal static class ExitCode
     public const int No = 1;
 
     /// <summary>A usage error, such as invalid arguments, an invalid configuration, or a port that is in use.</summary>
-    public const int WrongUse = 2;
+    public const int UsageError = 2;
 
     /// <summary>The cluster could not be reached, or gave no definite response.</summary>
     public const int Unreachable = 3;

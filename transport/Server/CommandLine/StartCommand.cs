@@ -21,5 +21,5 @@ internal sealed class StartCommand(Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed) => _arguments.Read(parsed, ReadingPurpose.Server) is var (result, options, level)
         ? await new NodeProcess(result, options, terminal, level).RunAsync().ConfigureAwait(false)
-        : ExitCode.WrongUse;
+        : ExitCode.UsageError;
 }

@@ -80,7 +80,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                     return next;
                 }
             }
-            catch (DEngineException e) when (PassingErrors.IsTransientForIdempotentWrite(e) && e is not NotReadyException)
+            catch (DEngineException e) when (TransientErrors.IsTransientForIdempotentWrite(e) && e is not NotReadyException)
             {
                 // The leader is changing, and it is safe to write the same value again. NotReadyException is not retried, because a running node that is not
                 // ready has stopped permanently.

@@ -57,12 +57,12 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
                 terminal.Error.WriteLine(Describe(mistake));
 
             // A service manager does not restart a node that exits with a usage error.
-            return NodePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
+            return NodePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
         }
         catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRefusedException)
         {
             LogRefused(log, options.Cluster.NodeId, e.Message);
-            return ExitCode.WrongUse;
+            return ExitCode.UsageError;
         }
         catch (Exception e)
         {

@@ -20,7 +20,7 @@ internal sealed partial class ServiceNotifier(string address, ILogger log)
     /// <param name="ending">Completes when the node has to stop; nothing is reported then.</param>
     public async Task ReportStartAsync(EmbeddedEngine engine, Task ending)
     {
-        using CancellationTokenSource patience = new(engine.Parts.View.WatchPatience);
+        using CancellationTokenSource patience = new(engine.Parts.View.LeaderlessWatchTimeout);
         Task waiting = engine.WaitReadyAsync(patience.Token);
         _ = await Task.WhenAny(waiting, ending).ConfigureAwait(false);
         await patience.CancelAsync().ConfigureAwait(false);

@@ -56,7 +56,7 @@ public sealed class OfflineSaveTests : IDisposable
 
         Session saved = await SaveAsync(cluster);
 
-        Assert.Equal(ExitCode.WrongUse, saved.ExitCode);
+        Assert.Equal(ExitCode.UsageError, saved.ExitCode);
         Assert.All([page, $"its key is {Key}", "intact copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
@@ -70,7 +70,7 @@ public sealed class OfflineSaveTests : IDisposable
 
         Session saved = await SaveAsync(cluster);
 
-        Assert.Equal(ExitCode.WrongUse, saved.ExitCode);
+        Assert.Equal(ExitCode.UsageError, saved.ExitCode);
         Assert.All([page, "intact copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
     }
 

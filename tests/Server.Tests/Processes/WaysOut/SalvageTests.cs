@@ -42,7 +42,7 @@ public sealed class SalvageTests : IDisposable
         Session plain = await SaveAsync();
         Session salvaged = await SaveAsync("--salvage");
 
-        Assert.Equal(ExitCode.WrongUse, plain.ExitCode);
+        Assert.Equal(ExitCode.UsageError, plain.ExitCode);
         Assert.Contains("--salvage", plain.Error, StringComparison.Ordinal);
         Assert.Equal((0, ""), (salvaged.ExitCode, salvaged.Error));
         Assert.Equal(
@@ -122,7 +122,7 @@ public sealed class SalvageTests : IDisposable
         Session plain = await SaveAsync();
         Session salvaged = await SaveAsync("--salvage");
 
-        Assert.Equal((ExitCode.WrongUse, 0), (plain.ExitCode, salvaged.ExitCode));
+        Assert.Equal((ExitCode.UsageError, 0), (plain.ExitCode, salvaged.ExitCode));
         Assert.Contains("--salvage", plain.Error, StringComparison.Ordinal);
         Assert.Contains("every write after the newest snapshot is left out", salvaged.Error, StringComparison.Ordinal);
         await RestoreAsync(_restored, Backup);

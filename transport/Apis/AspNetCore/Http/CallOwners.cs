@@ -64,7 +64,7 @@ internal sealed class CallOwners
         lock (_gate)
         {
             Holder largest = _holders.Values.MaxBy(static holder => holder.Calls)!;
-            if (largest == newcomer ? !beforeOwnStreams : !Owner.GivesWay(largest.Calls, newcomer.Calls - weight)) return false;
+            if (largest == newcomer ? !beforeOwnStreams : !Owner.MustGiveUpSlot(largest.Calls, newcomer.Calls - weight)) return false;
             if (largest.Streams.NewestOfLargest is not { } newest) return true;
             largest.Streams.Remove(newest);
             newest.Abort();

@@ -51,9 +51,9 @@ internal static class Callers
     /// </summary>
     /// <param name="context">The request's context.</param>
     /// <param name="etcdLogins">The node's authentication component, or null if the request is not for the etcd API.</param>
-    public static bool IsTurnedAway(HttpContext context, NodeAuthentication? etcdLogins)
+    public static bool IsOverConnectionLimit(HttpContext context, NodeAuthentication? etcdLogins)
     {
-        if (context.Features.Get<ConnectionAuthentication>() is not { IsOnTrial: true } login) return false;
+        if (context.Features.Get<ConnectionAuthentication>() is not { IsProvisional: true } login) return false;
         if (!login.IsRejected) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
         if (!login.IsRejected) return false;
         if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
@@ -61,10 +61,10 @@ internal static class Callers
         return true;
     }
 
-    /// <summary>Throws if <see cref="IsTurnedAway"/> is true for the request.</summary>
+    /// <summary>Throws if <see cref="IsOverConnectionLimit"/> is true for the request.</summary>
     public static void DemandConnectionSlot(HttpContext context, NodeAuthentication? etcdLogins)
     {
-        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
+        if (IsOverConnectionLimit(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
     }
 
     /// <summary>
@@ -78,7 +78,7 @@ internal static class Callers
         try
         {
             string token = await logins.IssueTokenAsync(user, password, origin, cancellationToken).ConfigureAwait(false);
-            if (login is { IsOnTrial: true }) login.OnRequest(Caller.From(origin, token));
+            if (login is { IsProvisional: true }) login.OnRequest(Caller.From(origin, token));
             return token;
         }
         finally
@@ -124,7 +124,7 @@ internal static class Callers
     /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
     /// there is no leader, and a witness, which never stores users, checks only the certificate. Without TLS, anyone can pose as a member anyway.
     /// </summary>
-    public static Task DemandRescuerAsync(HttpContext context, NodeAuthentication logins, ClusterView view, string path)
+    public static Task DemandRecoveryAdminAsync(HttpContext context, NodeAuthentication logins, ClusterView view, string path)
     {
         string? name = CertificateNameOf(context);
         bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);

@@ -18,7 +18,7 @@ internal static class EntriesResponse
                 bool asBase64 = read.wantsBase64 || !ApiResponse.IsText(read.entry.Value.Span);
                 JsonResponseWriter.WriteKey(json, read.entry.Key.Span);
                 ApiResponse.WriteBytes(json, "value"u8, read.entry.Value.Span, asBase64);
-                JsonResponseWriter.WriteFacts(json, read.entry, asBase64);
+                JsonResponseWriter.WriteMetadata(json, read.entry, asBase64);
             }).ConfigureAwait(false);
             return;
         }

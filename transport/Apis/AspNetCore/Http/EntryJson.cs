@@ -64,6 +64,6 @@ internal sealed class EntryJson(bool wantsBase64) : IItemFormat
             while (!rest.IsEmpty);
         }
 
-        JsonResponseWriter.WriteFacts(json, entry, asBase64);
+        JsonResponseWriter.WriteMetadata(json, entry, asBase64);
     }
 }

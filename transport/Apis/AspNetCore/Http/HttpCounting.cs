@@ -12,11 +12,11 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
     /// <summary>The status code that proxies log for a client that disconnected before its response.</summary>
     public const int ClientLeft = StatusCodes.Status499ClientClosedRequest;
 
-    private static readonly RequestMethod Other = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
-    private static readonly RequestMethod EtcdProbe = RequestMethod.Of(RequestFace.Gateway, "probe", MethodKind.Probe);
+    private static readonly RequestMethod Other = RequestMethod.Of(RequestFrontEnd.Http, RequestMethod.Other);
+    private static readonly RequestMethod EtcdProbe = RequestMethod.Of(RequestFrontEnd.Gateway, "probe", MethodKind.Probe);
 
     private readonly FrozenDictionary<string, RequestMethod> _methods =
-        routes.ToFrozenDictionary(route => route, route => RequestMethod.Of(RequestFace.Http, route, KindOf(route)), StringComparer.Ordinal);
+        routes.ToFrozenDictionary(route => route, route => RequestMethod.Of(RequestFrontEnd.Http, route, KindOf(route)), StringComparer.Ordinal);
 
     /// <param name="notes">The notes of the request that has ended.</param>
     /// <param name="route">The request's path, or the route that represents it.</param>

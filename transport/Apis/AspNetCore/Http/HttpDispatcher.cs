@@ -16,7 +16,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     private readonly string _paths = string.Join(
         ' ', routes.Keys.Where(path => routes[path].Method is not null && !path.StartsWith("/ui/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
-    public Farewell Farewell { get; } = new();
+    public ConnectionDrain Farewell { get; } = new();
 
     public HttpCounting Counting { get; } = new(node, routes.Keys);
 

@@ -26,19 +26,19 @@ internal sealed class HttpServer : IAsyncDisposable
     private static readonly TimeSpan LastAnswersTime = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
-    private readonly Farewell _farewell;
+    private readonly ConnectionDrain _farewell;
     private readonly CancellationTokenSource _cut = new();
     private Task? _stopping;
 
-    private HttpServer(KestrelServer kestrel, Farewell farewell) => (_kestrel, _farewell) = (kestrel, farewell);
+    private HttpServer(KestrelServer kestrel, ConnectionDrain farewell) => (_kestrel, _farewell) = (kestrel, farewell);
 
     private Task Stopping => _stopping ??= _kestrel.StopAsync(_cut.Token);
 
-    /// <inheritdoc cref="Farewell"/>
-    public async Task SendClientsAwayAsync()
+    /// <inheritdoc cref="ConnectionDrain"/>
+    public async Task DrainConnectionsAsync()
     {
         using CancellationTokenSource enough = new(FarewellTime);
-        await _farewell.SayAsync(enough.Token).ConfigureAwait(false);
+        await _farewell.DrainAsync(enough.Token).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -38,7 +38,7 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
     }
 
     /// <summary>Writes the properties that follow an entry's value.</summary>
-    public static void WriteFacts(Utf8JsonWriter json, in KeyValueEntry entry, bool isBase64)
+    public static void WriteMetadata(Utf8JsonWriter json, in KeyValueEntry entry, bool isBase64)
     {
         if (isBase64)
             json.WriteString("encoding"u8, "base64"u8);
@@ -142,7 +142,7 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
             await WriteValueAsync(entry.Value, asBase64).ConfigureAwait(false);
         else
             await SendIfLongAsync().ConfigureAwait(false);
-        WriteFacts(Json, entry, asBase64);
+        WriteMetadata(Json, entry, asBase64);
     }
 
     public ValueTask SendIfLongAsync()

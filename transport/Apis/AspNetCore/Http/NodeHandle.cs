@@ -29,7 +29,7 @@ internal sealed class NodeHandle : IDisposable
 
     public PeerRoundTrips RoundTrips { get; } = new();
 
-    public StartProgress Progress { get; } = new();
+    public StartupProgress Progress { get; } = new();
 
     /// <summary>Canceled when the node begins to stop, to end the requests that would never end by themselves.</summary>
     public CancellationToken Stopping => _stopping.Token;

@@ -4,5 +4,5 @@ namespace DEngine.Server.Http;
 
 internal sealed partial class NodeHttp
 {
-    public StartProgress Progress => _node.Progress;
+    public StartupProgress Progress => _node.Progress;
 }

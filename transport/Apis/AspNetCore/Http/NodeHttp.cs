@@ -68,7 +68,7 @@ internal sealed partial class NodeHttp : IHttpApi
     /// <param name="stopping">Cancelled when the application begins to stop.</param>
     public static HttpApiFactory Factory(EtcdApiFactory? etcd, CancellationToken stopping) => async (options, given) =>
     {
-        ForgivingLoggers loggers = new(given);
+        SafeLoggerFactory loggers = new(given);
         NodeHttp http = await StartAsync(options, loggers, loggers.CreateLogger(EngineLog.EngineCategory), onFatal: null, etcd).ConfigureAwait(false);
         _ = stopping.Register(http.SetStopping);
         return http;
@@ -91,7 +91,7 @@ internal sealed partial class NodeHttp : IHttpApi
     /// </summary>
     public async Task DrainAsync()
     {
-        await _api!.SendClientsAwayAsync().ConfigureAwait(false);
+        await _api!.DrainConnectionsAsync().ConfigureAwait(false);
         Task draining = _api.DrainAsync();
         SetStopping();
         await draining.ConfigureAwait(false);

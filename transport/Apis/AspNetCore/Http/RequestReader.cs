@@ -107,7 +107,7 @@ internal static class RequestReader
     /// <summary>Parses a body that is already in memory. The result holds no reference to the buffer.</summary>
     public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
     {
-        json = WithoutMark(json);
+        json = WithoutByteOrderMark(json);
         if (json.IsEmpty)
         {
             return required == RequestFields.None
@@ -136,13 +136,13 @@ internal static class RequestReader
     /// Removes a byte order mark, and converts UTF-16 to UTF-8. Editors on Windows begin a file with a byte order mark, and Windows PowerShell saves files as
     /// UTF-16.
     /// </summary>
-    public static ReadOnlySequence<byte> WithoutMark(ReadOnlySequence<byte> json)
+    public static ReadOnlySequence<byte> WithoutByteOrderMark(ReadOnlySequence<byte> json)
     {
         SequenceReader<byte> start = new(json);
         if (start.IsNext("\uFEFF"u8, advancePast: true)) return start.UnreadSequence;
         try
         {
-            return start.IsNext([0xFF, 0xFE]) || start.IsNext([0xFE, 0xFF]) ? new(TextMark.ToUtf8(json.ToArray()).ToArray()) : json;
+            return start.IsNext([0xFF, 0xFE]) || start.IsNext([0xFE, 0xFF]) ? new(ByteOrderMark.ToUtf8(json.ToArray()).ToArray()) : json;
         }
         catch (DecoderFallbackException)
         {

@@ -17,7 +17,7 @@ internal static class SmallBody
         {
             try
             {
-                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
+                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutByteOrderMark(json));
                 return form.read(new JsonFields(document.RootElement, path: "", outer: null, form.names));
             }
             catch (Exception e) when (e is JsonException or InvalidOperationException)

@@ -32,7 +32,7 @@ internal static class TxnReader
     /// <exception cref="ApiException">The body is not a valid transaction.</exception>
     public static TxnRequest Parse(ReadOnlySequence<byte> json, int operationsMax = StoreLimits.OperationsMax)
     {
-        json = RequestReader.WithoutMark(json);
+        json = RequestReader.WithoutByteOrderMark(json);
         if (json.IsEmpty)
             throw Invalid($"the body is empty; expected {Expected}");
         try

@@ -22,5 +22,5 @@ internal static class HttpMeter
         select new Measurement<long>(alike.Sum(series => series.Count), new KeyValuePair<string, object?>("status", alike.Key));
 
     private static IEnumerable<RequestSeries> Answered(EngineMetrics node) =>
-        node.Requests.Series.Where(series => series.Method.Face is RequestFace.Http or RequestFace.Gateway && series.Status != HttpCounting.ClientLeft);
+        node.Requests.Series.Where(series => series.Method.FrontEnd is RequestFrontEnd.Http or RequestFrontEnd.Gateway && series.Status != HttpCounting.ClientLeft);
 }

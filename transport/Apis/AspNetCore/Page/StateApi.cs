@@ -77,7 +77,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             return;
         }
 
-        ServiceTroubles own = ServiceTroubles.Of(parts.Handlers);
+        ServiceProblems own = ServiceProblems.Of(parts.Handlers);
         json.WriteStartObject();
         json.WriteNumber("stuck_handlers"u8, own.StuckHandlers);
         json.WriteNumber("failed_timers"u8, own.FailedTimers);

@@ -135,7 +135,7 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         {
             try
             {
-                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
+                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutByteOrderMark(json));
                 return read(new JsonFields(document.RootElement, path: "", outer: null, names));
             }
             catch (Exception e) when (e is JsonException or InvalidOperationException)

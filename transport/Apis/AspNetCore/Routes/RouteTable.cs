@@ -23,9 +23,9 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
         Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Authentication, path, isJudgedAgain, context.RequestAborted));
 
-    /// <inheritdoc cref="Callers.DemandRescuerAsync"/>
-    public void ForRescuer(string path, HttpRoute route) =>
-        Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require().Authentication, node.Require().View, path));
+    /// <inheritdoc cref="Callers.DemandRecoveryAdminAsync"/>
+    public void ForRecoveryAdmin(string path, HttpRoute route) =>
+        Add(path, route, context => Callers.DemandRecoveryAdminAsync(context, node.Require().Authentication, node.Require().View, path));
 
     /// <summary>Adds a route whose handler gets a store client that acts as the caller, and checks each call against the caller's permissions.</summary>
     public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler, bool mayWatch = false)

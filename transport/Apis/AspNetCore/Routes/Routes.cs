@@ -52,7 +52,7 @@ internal static class Routes
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);
         routes.ForRoot("/backup", Order(snapshots.BackUpAsync), isJudgedAgain: false);
-        routes.ForRescuer("/accept-loss", Order(cluster.AcceptLossAsync));
+        routes.ForRecoveryAdmin("/accept-loss", Order(cluster.AcceptLossAsync));
         routes.ForRoot("/replace", Order(cluster.ReplaceAsync));
         routes.ForRoot("/upgrade", Order(cluster.UpgradeAsync));
         routes.ForRoot("/join", Order(cluster.JoinAsync));

@@ -73,7 +73,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>Returns a message's JSON. An empty body is read as an empty object, because a message without members needs no body.</summary>
-    private static byte[] BodyOf(ReadOnlySequence<byte> body) => RequestReader.WithoutMark(body) is { IsEmpty: false } json ? json.ToArray() : "{}"u8.ToArray();
+    private static byte[] BodyOf(ReadOnlySequence<byte> body) => RequestReader.WithoutByteOrderMark(body) is { IsEmpty: false } json ? json.ToArray() : "{}"u8.ToArray();
 
     private static ReadOnlyMemory<byte> JsonOf(EventPage page, string service, ServiceGateway gateway)
     {

@@ -14,7 +14,7 @@ internal sealed class JsonGateway
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
 
-    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Gateway, RequestMethod.Other);
+    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFrontEnd.Gateway, RequestMethod.Other);
 
     private readonly EtcdNode _node;
     private readonly FrozenDictionary<string, Handler> _methods;
@@ -117,7 +117,7 @@ internal sealed class JsonGateway
                 await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
 
-        private void Add(IMethod method, Func<HttpContext, Task> serve) => Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFace.Gateway, method)));
+        private void Add(IMethod method, Func<HttpContext, Task> serve) => Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFrontEnd.Gateway, method)));
 
         /// <summary>Reads a request message. An empty body is an empty request.</summary>
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]

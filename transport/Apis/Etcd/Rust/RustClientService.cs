@@ -193,6 +193,6 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     {
         StreamedResponse answer = new(node.Limits.Room);
         _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
-        answer.BelongTo(context, isWrite: false);
+        answer.AttachTo(context, isWrite: false);
     }
 }

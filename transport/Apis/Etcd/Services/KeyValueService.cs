@@ -114,7 +114,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         EtcdCall call = node.Enter(context);
         if (request.Revision < 1) throw EtcdErrors.Compacted();
         if (request.Revision > call.Keys.Revision) await ThrowIfFutureAsync(call, request.Revision, call.Linearizable, context).ConfigureAwait(false);
-        StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
+        StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
         if (!reply.Succeeded) throw EtcdErrors.Compacted();
         return new CompactionResponse { Header = call.Header(reply.StoreRevision) };
     }

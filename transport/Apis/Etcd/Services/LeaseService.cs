@@ -23,14 +23,14 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         EtcdCall call = node.Enter(context);
         if (request.TTL > StoreLimits.TimeToLiveMsMax / 1000) throw EtcdErrors.Of(StatusCode.OutOfRange, "too large lease TTL");
         long seconds = Math.Max(request.TTL, SecondsMin);
-        StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
+        StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
         return new LeaseGrantResponse { Header = call.Header(reply.StoreRevision), ID = reply.Detail, TTL = seconds };
     }
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Revoke(request.ID), context.CancellationToken).ConfigureAwait(false);
+        StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Revoke(request.ID), context.CancellationToken).ConfigureAwait(false);
         return new LeaseRevokeResponse { Header = call.Header(reply.StoreRevision) };
     }
 
@@ -112,7 +112,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
     private static async Task EndWithoutLeaderAsync(ClusterView view, CancellationTokenSource ending)
     {
         await foreach (LeaderChange change in view.LeaderChanges.WithCancellation(ending.Token).ConfigureAwait(false))
-            ending.CancelAfter(change.Leader is null ? view.WatchPatience : Timeout.InfiniteTimeSpan);
+            ending.CancelAfter(change.Leader is null ? view.LeaderlessWatchTimeout : Timeout.InfiniteTimeSpan);
     }
 
     private static async Task ReadRenewalsAsync(

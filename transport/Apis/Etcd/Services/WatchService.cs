@@ -11,14 +11,14 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         if (node.Handle.Parts is { View.Leader: null } parts && EtcdNode.RequiresLeader(context.GetHttpContext()))
-            await OutlastElectionAsync(parts.Readiness, parts.View.WatchPatience, context.CancellationToken).ConfigureAwait(false);
+            await OutlastElectionAsync(parts.Readiness, parts.View.LeaderlessWatchTimeout, context.CancellationToken).ConfigureAwait(false);
         EtcdCall call = node.Enter(context, mayWatch: true);
         try
         {
             await using WatchSession session = new(node, call, responseStream, context);
             await session.RunAsync(requestStream).ConfigureAwait(false);
         }
-        catch (DEngineException error) when (PassingErrors.OfRead(error) && !node.Stopping.IsCancellationRequested)
+        catch (DEngineException error) when (TransientErrors.IsTransientForRead(error) && !node.Stopping.IsCancellationRequested)
         {
             // etcd clients abandon their watches on "no leader", an error that they must opt in to. They resume them after any other Unavailable error.
             bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.View.Leader is null);

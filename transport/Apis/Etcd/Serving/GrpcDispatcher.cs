@@ -33,8 +33,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private static readonly Status TooManyRequests = EtcdErrors.TooManyRequests().Status;
     private static readonly Status NoGrpc = new(StatusCode.InvalidArgument, "the request is not a gRPC request");
-    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Grpc, RequestMethod.Other, grpcType: "unary");
-    private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
+    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFrontEnd.Grpc, RequestMethod.Other, grpcType: "unary");
+    private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFrontEnd.Http, RequestMethod.Other);
 
     private readonly CallOwners _owners = node.Handle.Calls;
 
@@ -77,7 +77,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
+        if (method is not null && context.Connection.IsOnTrial && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);

@@ -76,7 +76,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
 
         public ConnectionUse? Use => _login?.Use;
 
-        public bool IsOnTrial => _login?.IsOnTrial == true;
+        public bool IsOnTrial => _login?.IsProvisional == true;
 
         /// <summary>
         /// Counts an unauthenticated call, whatever the result. Returns false if the limit is exceeded, in which case the connection is closed.

@@ -58,7 +58,7 @@ internal sealed class StreamedResponse(ResponseMemoryPool room)
     public StoredField? Find(IMessage owner, FieldDescriptor field) => _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
 
     /// <summary>Attaches these lists to a unary call, as the lists of the message that it returns.</summary>
-    public void BelongTo(ServerCallContext context, bool isWrite)
+    public void AttachTo(ServerCallContext context, bool isWrite)
     {
         IsWrite = isWrite;
         context.GetHttpContext().Features.Set(this);

@@ -9,7 +9,7 @@ namespace DEngine.Analyzers.Determinism;
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => ImmutableArray.Create(
-        Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt, Rules.NeverAdded, Rules.Reference,
+        Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.PossibleNondeterminism, Rules.NeverAdded, Rules.Reference,
         Rules.ComputedProperty);
 
     public override void Initialize(AnalysisContext context)
@@ -55,7 +55,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             {
                 (DiagnosticDescriptor rule, string advice) =
                     purpose == Purpose.Saving ? (Rules.ComputedProperty, Hazard.ComputedPropertyAdvice) : (finding.Hazard.Rule, finding.Hazard.Advice);
-                if (finding.Risk != Risk.Likely) rule = Rules.Doubt;
+                if (finding.Risk != Risk.Likely) rule = Rules.PossibleNondeterminism;
                 yield return Diagnostic.Create(rule, operation.Syntax.GetLocation(), finding.Subject, finding.Hazard.Problem, path.ToString(), advice);
             }
         }

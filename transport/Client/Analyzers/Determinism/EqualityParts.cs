@@ -25,7 +25,7 @@ internal static class EqualityParts
         if (type is ITypeParameterSymbol || IsCollection(type)) return [(type, member)];
         if (type is INamedTypeSymbol named && type.IsIn("System"))
             return type.Name is "ValueTuple" or "Tuple" or "KeyValuePair" ? named.TypeArguments.SelectMany(part => Of(part, member, seen)) : [];
-        return OfExactly(type, member, seen).Concat(SavedTypes.KindsOf(type).SelectMany(kind => Of(kind, member, seen)));
+        return OfExactly(type, member, seen).Concat(SavedTypes.DerivedTypesOf(type).SelectMany(kind => Of(kind, member, seen)));
     }
 
     private static IEnumerable<(ITypeSymbol, ISymbol?)> OfExactly(ITypeSymbol type, ISymbol? member, HashSet<ITypeSymbol> seen)

@@ -34,7 +34,7 @@ internal sealed class SavedTypes
     public static SavedTypes OfResults(ProjectIndex project) => new(project.Types.SelectMany(ResultsNamedBy).Concat(ServiceHandlers.TimerCommands(project)));
 
     /// <summary>Returns the types that JsonDerivedType attributes declare on this type. No other derived type can be serialized in its place.</summary>
-    public static IEnumerable<ITypeSymbol> KindsOf(ITypeSymbol type) =>
+    public static IEnumerable<ITypeSymbol> DerivedTypesOf(ITypeSymbol type) =>
         AttributesOf(type, "JsonDerivedType").Select(static kind => kind.ConstructorArguments.FirstOrDefault().Value).OfType<ITypeSymbol>();
 
     public static bool HasConverter(ISymbol symbol) => AttributesOf(symbol, "JsonConverter").Any();
@@ -56,7 +56,7 @@ internal sealed class SavedTypes
     {
         IArrayTypeSymbol array => [array.ElementType],
         INamedTypeSymbol named when named.IsIn("System") => named.TypeArguments,
-        _ => WrittenMembersOf(type).Where(static member => !HasConverter(member)).Select(Symbols.TypeOfValue).Concat(KindsOf(type)),
+        _ => WrittenMembersOf(type).Where(static member => !HasConverter(member)).Select(Symbols.TypeOfValue).Concat(DerivedTypesOf(type)),
     };
 
     private static IEnumerable<ISymbol> WrittenMembersOf(ITypeSymbol type) => HasConverter(type) ? [] : type.AndBases()

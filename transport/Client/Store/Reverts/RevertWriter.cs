@@ -50,7 +50,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
             {
                 return await CommitAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (attempt < AttemptsMax && PassingErrors.IsTransientForIdempotentWrite(error))
+            catch (DEngineException error) when (attempt < AttemptsMax && TransientErrors.IsTransientForIdempotentWrite(error))
             {
                 // A retry writes only the keys that are still as the plan recorded them. A key that the first attempt wrote has a different revision.
                 await Task.Delay(Pause * attempt, cancellationToken).ConfigureAwait(false);

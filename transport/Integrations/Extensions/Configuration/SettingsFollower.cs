@@ -7,7 +7,7 @@ namespace DEngine.Extensions.Configuration;
 internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : IHostedService, IDisposable
 {
     /// <summary>The background loop. Its short pause lets reads alone keep the settings up to date while the node has no watch available.</summary>
-    private readonly Background _following = new() { PauseInOutageMax = PassingErrors.Pause };
+    private readonly RestartingWorker _following = new() { PauseInOutageMax = TransientErrors.RetryDelay };
     private readonly KeyRange _keys = KeyRange.Prefix(folder);
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Exception? _outage;
@@ -49,7 +49,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     {
         if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) Report(error);
         _outage = error;
-        if (!PassingErrors.OfReadFromPresent(error)) _firstRead.TrySetCanceled(CancellationToken.None);
+        if (!TransientErrors.IsTransientForCurrentRead(error)) _firstRead.TrySetCanceled(CancellationToken.None);
     }
 
     private async Task FollowAsync(CancellationToken stoppingToken)

@@ -25,7 +25,7 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
     /// Whether this instance has created several keys in quick succession. A load creates a key if it finds none that it can use, and that change would trigger
     /// the next load, in an endless loop.
     /// </summary>
-    public bool KeepsMakingKeys
+    public bool IsCreatingKeysRepeatedly
     {
         get
         {

@@ -44,10 +44,10 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
         for (bool isFirst = true; await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false) is { } failure; isFirst = false)
         {
             if (isFirst) log.LogWarning("Failed to read the key ring in DEngine; retrying: {Reason}", failure.Message);
-            await Task.Delay(PassingErrors.Pause, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(TransientErrors.RetryDelay, stoppingToken).ConfigureAwait(false);
         }
 
-        for (; manager.AwaitsLoad; await Task.Delay(PassingErrors.Pause, stoppingToken).ConfigureAwait(false))
+        for (; manager.AwaitsLoad; await Task.Delay(TransientErrors.RetryDelay, stoppingToken).ConfigureAwait(false))
             await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
     }
 
@@ -56,11 +56,11 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
     {
         try
         {
-            if (manager.KeepsMakingKeys) ExpireIfRevoked(manager);
+            if (manager.IsCreatingKeysRepeatedly) ExpireIfRevoked(manager);
             else manager.Expire();
             return null;
         }
-        catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error))
+        catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error))
         {
             return error;
         }

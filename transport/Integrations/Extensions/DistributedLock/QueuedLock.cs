@@ -74,11 +74,11 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 if (timeout.IsCancellationRequested) return false;
 
                 // No slot can become free until one of the keys directly ahead is deleted, so a release makes only the next waiters read again.
-                await place.UntilOneLeavesAsync(older.Entries, revision, waiting.Token);
+                await place.WaitForAnyDeletionAsync(older.Entries, revision, waiting.Token);
             }
-            catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && !timeout.IsCancellationRequested)
+            catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error) && !timeout.IsCancellationRequested)
             {
-                await Call.PauseAsync(PassingErrors.Pause, TimerThread.Shared, aborted);
+                await Call.PauseAsync(TransientErrors.RetryDelay, TimerThread.Shared, aborted);
             }
         }
     }

@@ -45,7 +45,7 @@ internal sealed partial class Elections(IServiceProvider root)
             catch (Exception error) when (error is DEngineException || stoppingToken.IsCancellationRequested)
             {
                 if (stoppingToken.IsCancellationRequested) return;
-                bool mayPass = PassingErrors.IsTransientForIdempotentWrite(error) || error is KeyLockLostException;
+                bool mayPass = TransientErrors.IsTransientForIdempotentWrite(error) || error is KeyLockLostException;
                 string reason = error is KeyLockLostException ? "its candidacy in the election expired" : error.Message;
                 if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;

@@ -46,7 +46,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
         using var stopping = new CancellationTokenSource();
         Task running = Task.Run(() => service(stopping.Token));
         await Call.After(tenure);
-        return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
+        return await Call.After(Task.WhenAll(DedicatedThread.RunAsync(stopping.Cancel), running));
     }
 
     /// <summary>Creates a scope whose clients are fenced. The fence flows with the calling async method, and with everything that the method starts.</summary>

@@ -35,14 +35,14 @@ internal sealed partial class MembershipTable(
     /// </summary>
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
-        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(PassingErrors.Pause, cancellationToken).ConfigureAwait(false))
+        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(TransientErrors.RetryDelay, cancellationToken).ConfigureAwait(false))
         {
             try
             {
                 await ReadAllAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
+            catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
             {
                 log.LogWarning("The silo is waiting for its membership table in DEngine: {Reason}", error.Message);
             }

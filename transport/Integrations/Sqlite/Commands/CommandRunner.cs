@@ -25,7 +25,7 @@ internal sealed class CommandRunner(CommandTable commands)
     {
         if (!CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> json))
         {
-            Reply.WriteRejection(reply, new Rejection(RejectionKind.Malformed, context.Index));
+            Reply.WriteRejection(reply, new CommandRejection(RejectionKind.Malformed, context.Index));
             return;
         }
 
@@ -69,7 +69,7 @@ internal sealed class CommandRunner(CommandTable commands)
         int required = type.VersionOf(command);
         if (required > writer.SchemaVersion)
         {
-            Reply.WriteRejection(reply, new Rejection(RejectionKind.Version, context.Index, required.ToString(CultureInfo.InvariantCulture)));
+            Reply.WriteRejection(reply, new CommandRejection(RejectionKind.Version, context.Index, required.ToString(CultureInfo.InvariantCulture)));
             return;
         }
 
@@ -91,6 +91,6 @@ internal sealed class CommandRunner(CommandTable commands)
     private void Reject(long index, LocalFailure failure, IBufferWriter<byte> reply)
     {
         Failures.Add(index, failure);
-        Reply.WriteRejection(reply, Rejection.Of(index, failure.Cause));
+        Reply.WriteRejection(reply, CommandRejection.Of(index, failure.Cause));
     }
 }

@@ -5,7 +5,7 @@ using System.Text;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// The format of a reply: "=" and the result as JSON, or "!" and a <see cref="Rejection"/>. Replicas compare these bytes, so they never contain an error
+/// The format of a reply: "=" and the result as JSON, or "!" and a <see cref="CommandRejection"/>. Replicas compare these bytes, so they never contain an error
 /// message, which can differ between versions of SQLite or .NET.
 /// </summary>
 internal static class Reply
@@ -21,7 +21,7 @@ internal static class Reply
 
     public static void WriteVersion(IBufferWriter<byte> reply, int version) => Write(reply, $"={version}");
 
-    public static void WriteRejection(IBufferWriter<byte> reply, Rejection rejection) =>
+    public static void WriteRejection(IBufferWriter<byte> reply, CommandRejection rejection) =>
         Write(reply, $"!{(char)rejection.Kind} {rejection.Index} {rejection.Detail}");
 
     public static ReadOnlyMemory<byte> ResultOf(ReadOnlyMemory<byte> reply) => reply[1..];
@@ -34,11 +34,11 @@ internal static class Reply
 
     public static int ReadVersion(ReadOnlySpan<byte> result) => int.Parse(result, CultureInfo.InvariantCulture);
 
-    public static Rejection? ReadRejection(ReadOnlySpan<byte> reply)
+    public static CommandRejection? ReadRejection(ReadOnlySpan<byte> reply)
     {
         if (reply[0] != '!') return null;
         string[] parts = Encoding.UTF8.GetString(reply).Split(' ', 3);
-        return new Rejection((RejectionKind)reply[1], long.Parse(parts[1], CultureInfo.InvariantCulture), parts[2]);
+        return new CommandRejection((RejectionKind)reply[1], long.Parse(parts[1], CultureInfo.InvariantCulture), parts[2]);
     }
 
     private static void Write(IBufferWriter<byte> reply, FormattableString text) => Encoding.UTF8.GetBytes(text.ToString(CultureInfo.InvariantCulture), reply);

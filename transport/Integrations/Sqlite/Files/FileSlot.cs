@@ -50,9 +50,9 @@ internal sealed class FileSlot : IDisposable
     /// <summary>
     /// Captures the published state. The first capture after a restart is normally that of the comparison, and the integrity check follows it.
     /// </summary>
-    public SnapshotWriter Capture() => _file is { } file
-        ? new SnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
-        : new SnapshotWriter(directory: null);
+    public DatabaseSnapshotWriter Capture() => _file is { } file
+        ? new DatabaseSnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
+        : new DatabaseSnapshotWriter(directory: null);
 
     /// <summary>Throws if a background thread has found a failure, and otherwise releases idle connections and the space that the disk needs.</summary>
     public void CheckHealth()

@@ -34,7 +34,7 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
     public static DatabaseDirectory CreateEmpty(DatabaseDirectory directory)
     {
         using var reader = new SnapshotReader(directory);
-        using var writer = new SnapshotWriter(directory: null);
+        using var writer = new DatabaseSnapshotWriter(directory: null);
         for (var piece = new ArrayBufferWriter<byte>(); writer.WriteNext(piece); piece.ResetWrittenCount()) reader.Read(piece.WrittenSpan);
         return reader.TakeDirectory();
     }

@@ -64,7 +64,7 @@ internal static class FileRebuild
         if (old.SelectNumber("PRAGMA wal_checkpoint(TRUNCATE)") != 0) return false;
         Directory.CreateDirectory(staging.Path);
         using (var reader = new SnapshotReader(staging))
-        using (var writer = new SnapshotWriter(directory, includesEverything: true))
+        using (var writer = new DatabaseSnapshotWriter(directory, includesEverything: true))
         {
             for (var piece = new ArrayBufferWriter<byte>(); writer.WriteNext(piece); piece.ResetWrittenCount()) reader.Read(piece.WrittenSpan);
             reader.TakeDirectory();

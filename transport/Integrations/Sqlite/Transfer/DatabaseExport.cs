@@ -29,17 +29,17 @@ internal static class DatabaseExport
 
         // In a new cluster, the first query creates the schema.
         await database.QueryAsync(static _ => true, consistency, cancellationToken).ConfigureAwait(false);
-        SnapshotWriter? snapshot = null;
+        DatabaseSnapshotWriter? snapshot = null;
         try
         {
             // The engine calls the delegate again if the replica has halted in the meantime.
-            SnapshotWriter captured = await database.ReadAsync(
+            DatabaseSnapshotWriter captured = await database.ReadAsync(
                 consistency,
                 local =>
                 {
                     snapshot?.Dispose();
                     DatabaseFile file = local.Files.Existing!;
-                    return snapshot = new SnapshotWriter(file.Directory, file.Readers);
+                    return snapshot = new DatabaseSnapshotWriter(file.Directory, file.Readers);
                 },
                 cancellationToken).ConfigureAwait(false);
             await Task.Factory.StartNew(
@@ -57,7 +57,7 @@ internal static class DatabaseExport
         }
     }
 
-    private static void Write(SnapshotWriter snapshot, string path, CancellationToken cancellationToken)
+    private static void Write(DatabaseSnapshotWriter snapshot, string path, CancellationToken cancellationToken)
     {
         var staging = new DatabaseDirectory($"{path}.incomplete-{Path.GetRandomFileName()}", isScratch: true);
         RealDisk.MakeDirectory(staging.Path);

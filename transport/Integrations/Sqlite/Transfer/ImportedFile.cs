@@ -18,7 +18,7 @@ internal sealed class ImportedFile(ImportTarget target, string scratch, ImportPr
 
     private readonly SourceFiles _source = new(target.Source.Path);
     private readonly DatabaseDirectory _copy = new(Path.Combine(scratch, $"source-{target.Name}.d"), isScratch: true);
-    private SnapshotWriter? _snapshot;
+    private DatabaseSnapshotWriter? _snapshot;
 
     /// <summary>Gets the number of rows, without those that virtual tables keep internally.</summary>
     public long Rows { get; private set; }
@@ -38,7 +38,7 @@ internal sealed class ImportedFile(ImportTarget target, string scratch, ImportPr
     public List<string> FindChanges() => !_source.HasChanged ? []
         : [Describe("Another program wrote to the file during the import, and those changes would be lost. Stop that program, and import again.")];
 
-    public ImportedMachine Capture() => new(target.Name, target.Version, _snapshot = new SnapshotWriter(_copy));
+    public ImportedMachine Capture() => new(target.Name, target.Version, _snapshot = new DatabaseSnapshotWriter(_copy));
 
     public void Dispose()
     {

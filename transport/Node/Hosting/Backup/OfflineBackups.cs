@@ -95,7 +95,7 @@ internal static partial class OfflineBackups
 
         target.DeleteScratchFolder();
         change.Commit();
-        ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        ILogger log = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
         if ((WarningOfRoom(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
         foreach (string need in content.Machines.Needs) RestoredMachine(log, target.FullPath, need);
@@ -130,7 +130,7 @@ internal static partial class OfflineBackups
         try
         {
             bool maySharePages = services is null && salvage is null;
-            if (maySharePages && PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
+            if (maySharePages && PagedRecovery.IsNeeded(target) && PagedRecovery.TryStage(target, rootPassword, out damage) is { } shared) return shared;
             FileStream backup = target.CreateScratchFile("backup");
             string note;
             using (backup) note = salvage is null ? Read() : salvage.Run(Read);
@@ -172,21 +172,21 @@ internal static partial class OfflineBackups
 
         if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRejection.Bump, file, refusal);
         SnapshotId id = content.Verifier.Id;
-        using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
+        using FileStream source = ProgressFileStream.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
         if (bump != 0 || !BackupRestore.NeedsPages(source, id, disk.FreeBytes - id.Bytes, Pages))
         {
-            using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
+            using StateMachineSet machines = StoppedDirectory.CreateValidationMachines(services);
             BackupRestore.Write(source, id, disk, machines, bump);
         }
         else if (mayMove && disk is RealDisk volume)
         {
             source.Dispose();
             File.Move(file, Path.Combine(volume.DirectoryPath, SnapshotName.Part(id)));
-            BackupRestore.WriteAsPages(source: null, id, disk, Pages, new HostedMachines(services).Beside);
+            BackupRestore.WriteAsPages(source: null, id, disk, Pages, new HostedMachines(services).CombineWithStore);
         }
         else
         {
-            BackupRestore.WriteAsPages(source, id, disk, Pages, new HostedMachines(services).Beside);
+            BackupRestore.WriteAsPages(source, id, disk, Pages, new HostedMachines(services).CombineWithStore);
         }
 
         return content;

@@ -63,8 +63,8 @@ internal sealed class OfflineDirectory : IDisposable
     public static string PlaceForCopyOf(string directory)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        if (!Directory.Exists(full) || Path.GetDirectoryName(full) is not { } parent || DirectoryProbe.ForeseeFault(parent) is not null) return ScratchStem(full);
-        bool fitsInside = DirectoryProbe.ForeseeFault(full) is null
+        if (!Directory.Exists(full) || Path.GetDirectoryName(full) is not { } parent || DirectoryProbe.PredictFault(parent) is not null) return ScratchStem(full);
+        bool fitsInside = DirectoryProbe.PredictFault(full) is null
             && (OperatingSystem.IsWindows() || new DriveInfo(full).AvailableFreeSpace >= new DriveInfo(parent).AvailableFreeSpace / 2);
         return fitsInside ? ScratchStem(full) : full;
     }
@@ -145,7 +145,7 @@ internal sealed class OfflineDirectory : IDisposable
         DirectoryChange.Reset(Disk);
 
         // These files contain nothing that a startup would read.
-        StartReserve.Release(Disk);
+        StartupSpaceReserve.Release(Disk);
         string state = Path.Combine(FullPath, EngineStorage.StateDirectory);
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true);
         MachineDirectories.DeleteAll(FullPath);

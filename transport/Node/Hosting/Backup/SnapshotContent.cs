@@ -53,12 +53,12 @@ internal sealed class SnapshotContent
 
     /// <summary>Reads and verifies a snapshot file. This loads its keys into memory.</summary>
     /// <param name="path">The path of the file.</param>
-    /// <param name="onRead">See <see cref="WatchedFile"/>.</param>
+    /// <param name="onRead">See <see cref="ProgressFileStream"/>.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Access to the file is denied.</exception>
     public static SnapshotContent Read(string path, Action<long>? onRead = null)
     {
-        KeyValueStore store = StoppedDirectory.StoreForJudging();
+        KeyValueStore store = StoppedDirectory.CreateValidationStore();
         var applier = new Applier(new StateMachineSet(store), new Core.StateMachine.Sessions.SessionOptions());
         using SnapshotRestore restore = applier.BeginRestore();
         List<SnapshotChunkFound> chunks = [];
@@ -75,7 +75,7 @@ internal sealed class SnapshotContent
         bool isOfEtcd;
         try
         {
-            using FileStream file = WatchedFile.Open(path, onRead);
+            using FileStream file = ProgressFileStream.Open(path, onRead);
             byte[] buffer = new byte[128 << 10];
             int count = file.Read(buffer);
             isOfEtcd = ForeignData.IsEtcdHead(buffer.AsSpan(0, count));

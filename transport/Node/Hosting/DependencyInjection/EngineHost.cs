@@ -140,7 +140,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     {
         if (IsStarted) return;
         _startCancellation = cancellationToken;
-        Task beginning = OwnThread.RunAsync(() => provider.GetRequiredService<EngineStart>());
+        Task beginning = DedicatedThread.RunAsync(() => provider.GetRequiredService<EngineStart>());
         Task first = await Task.WhenAny(beginning, _started.Task).ConfigureAwait(false);
         await first.ConfigureAwait(false);
         await _started.Task.ConfigureAwait(false);

@@ -15,7 +15,7 @@ namespace DEngine.Engine;
 internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage, NodeLoop loop, FatalErrors fatal, AsyncSignal<RealThreads> due)
 {
     /// <summary>How long the node tries to save its state after a file was lost.</summary>
-    public static readonly TimeSpan RescuePatience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan RescueTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan DirectoryCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -80,7 +80,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
                 node.BeginStopping(now);
                 return node.AppliedIndex;
             }).ConfigureAwait(false);
-            TimeSpan deadline = context.Clock.Now + RescuePatience;
+            TimeSpan deadline = context.Clock.Now + RescueTimeout;
             while (context.Clock.Now < deadline && await loop.CallAsync((node, _) => IsSaving(node, applied)).ConfigureAwait(false))
                 await Task.Delay(LoopCalls.Pause).ConfigureAwait(false);
         }
@@ -91,7 +91,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
 
         fatal.Report(new IOException(
             $"Another program deleted, renamed or replaced {file} in {context.DataDirectory}, so this node's writes since then are not in that directory. "
-            + $"The node's newest snapshot ends at entry {loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogNote.WhatToDo}"));
+            + $"The node's newest snapshot ends at entry {loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogMarker.WhatToDo}"));
         return true;
     }
 
@@ -107,7 +107,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         try
         {
             storage.PersistAuthenticationRule();
-            storage.RememberPromises();
+            storage.PersistLeaderProtection();
         }
         catch (IOException)
         {

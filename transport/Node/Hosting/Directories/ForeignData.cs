@@ -55,7 +55,7 @@ internal static class ForeignData
     /// Detects an interrupted recovery by release 0.3.0, and returns a complete error message, or null if there is none. That release recovered into a sibling
     /// directory, and then swapped the two with two renames, between which the node had no directory.
     /// </summary>
-    public static string? FindHalfRecoverBeside(string directory)
+    public static string? FindInterruptedRecovery(string directory)
     {
         string target = new DirectoryInfo(directory) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : directory;
         target = Path.TrimEndingDirectorySeparator(target);

@@ -86,7 +86,7 @@ internal static class StoppedDirectory
         string Write(RealDisk copy, IStateMachine empty, DirectoryPages? pages, LostValueException? earlierFailure)
         {
             var hosted = new HostedMachines(services, copy.DirectoryPath);
-            using StateMachineSet machines = hosted.Beside(empty);
+            using StateMachineSet machines = hosted.CombineWithStore(empty);
             if (hosted.Named.Any(static named => named.Durable is not null)) MachineDirectories.CopyAll(directory, copy.DirectoryPath);
             return MissingIn(copy, BackupOf(copy, copy, pages, password, earlierFailure, salvage).Write(machines, receive));
         }
@@ -99,35 +99,35 @@ internal static class StoppedDirectory
     /// <param name="rootPassword">The root user's new password, or null to keep the current one.</param>
     public static (string Missing, string[] Files)? WriteCheckpoint(IDisk copy, RealDisk fasterFiles, DirectoryPages pages, PasswordHash? rootPassword)
     {
-        using StateMachineSet machines = new HostedMachines(null).Beside(pages.Store);
+        using StateMachineSet machines = new HostedMachines(null).CombineWithStore(pages.Store);
         return BackupOf(copy, fasterFiles, pages, rootPassword).WriteCheckpoint(machines) is var (missing, files) ? (MissingIn(copy, missing), files) : null;
     }
 
     /// <summary>
     /// Creates a store for validating a backup. It can be restored and counted, and needs memory only for its keys, but it cannot be read or saved.
     /// </summary>
-    public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
+    public static KeyValueStore CreateValidationStore() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
 
     /// <summary>
     /// Creates the state machines for validating a backup. The data of any application state machine that is not in <paramref name="services"/> is passed
     /// through as bytes.
     /// </summary>
-    public static StateMachineSet MachinesForJudging(EngineServices? services = null) => new HostedMachines(services).Beside(StoreForJudging());
+    public static StateMachineSet CreateValidationMachines(EngineServices? services = null) => new HostedMachines(services).CombineWithStore(CreateValidationStore());
 
     private static DirectoryBackup BackupOf(
         IDisk copy, RealDisk fasterFiles, DirectoryPages? pages, PasswordHash? rootPassword, LostValueException? earlierFailure = null, Salvage? salvage = null) =>
-        new(copy, MachineRun.Id)
+        new(copy, MachineBoot.Id)
         {
             OtherLog = FasterLogStorage.IsIn(copy) ? (life, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
             OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
             RootPassword = rootPassword,
-            HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
+            HasMachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
             Pages = pages,
             EarlierFailure = earlierFailure,
             Salvage = salvage,
         };
 
-    private static string MissingIn(IDisk copy, string missing) => copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
+    private static string MissingIn(IDisk copy, string missing) => copy.Exists(LostLogMarker.Name) ? LostLogMarker.What : missing;
 
     /// <exception cref="IOException">The directory contains no node files, or a command has left it partially changed.</exception>
     private static string[] FilesIn(string directory)
@@ -141,7 +141,7 @@ internal static class StoppedDirectory
         }
 
         return names.Length > 0 ? names : throw new IOException(
-            ForeignData.FindHalfRecoverBeside(Path.GetFullPath(directory))
+            ForeignData.FindInterruptedRecovery(Path.GetFullPath(directory))
             ?? $"{directory} is not a node's data directory. A data directory's path is db_root_dir followed by the node ID, such as db/1");
     }
 
@@ -167,7 +167,7 @@ internal static class StoppedDirectory
                 + "Start the node, and save the state that it has applied: WriteSnapshotAsync with ReadConsistency.Eventual does not need a leader.");
         }
 
-        OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
+        OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineBoot.Id }, NullLogger.Instance);
         return read(copy);
     }
 }

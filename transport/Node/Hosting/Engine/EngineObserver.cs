@@ -277,7 +277,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
 
     public void OnPeerLost(NodeId peer, string address, string reason)
     {
-        ElectionRehearsal.BeginOnce();
+        ElectionWarmup.BeginOnce();
         EngineLog.PeerLost(_transport, node, peer.Value, address, reason);
     }
 

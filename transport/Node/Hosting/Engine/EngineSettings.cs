@@ -26,7 +26,7 @@ internal static class EngineSettings
     /// <summary>The cluster's name if none is configured.</summary>
     public const string DefaultClusterId = "dengine";
 
-    private const int SnapshotChunksUnderWay = 4;
+    private const int SnapshotChunksInProgress = 4;
 
     /// <summary>
     /// The log size from which a store with pages may write a checkpoint. A checkpoint costs little beyond its new pages, so there is no need for a larger log,
@@ -72,7 +72,7 @@ internal static class EngineSettings
             LogBytesMax = options.Snapshot.MaxLogBytesBeforeSnapshot,
             RetainedEntries = options.Snapshot.RetainedLogEntries,
             ChunkBytes = options.Snapshot.ChunkSizeBytes,
-            WindowBytes = SnapshotChunksUnderWay * (long)options.Snapshot.ChunkSizeBytes,
+            WindowBytes = SnapshotChunksInProgress * (long)options.Snapshot.ChunkSizeBytes,
             BytesPerSecondMax = options.Snapshot.MaxBandwidthMbps * BytesPerMegabit,
             Patience = TimeSpan.FromMilliseconds(options.Election.ElectionTimeoutMinMs),
         },

@@ -59,7 +59,7 @@ internal sealed class EngineStorage : IDisposable
         Snapshots = new PagedSnapshots(new SnapshotFiles(disk), _pages, store as PagedStore);
         Description = description;
         Machines = machines;
-        StateMachine = machines.Beside(store);
+        StateMachine = machines.CombineWithStore(store);
         Reader = (IKeyValueReader?)store ?? new KeyValueStore();
     }
 
@@ -90,8 +90,8 @@ internal sealed class EngineStorage : IDisposable
     /// </summary>
     public string? FindLostFile() => (_disk as RealDisk)?.FindLostFile(static name => !name.StartsWith("snapshot-", StringComparison.Ordinal));
 
-    /// <inheritdoc cref="LostLogNote.TryWrite"/>
-    public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogNote.TryWrite(disk);
+    /// <inheritdoc cref="LostLogMarker.TryWrite"/>
+    public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogMarker.TryWrite(disk);
 
     /// <summary>
     /// Makes the storage wait for a free file descriptor from now on. A lack of descriptors fails startup, whereas a running node waits for them.
@@ -129,7 +129,7 @@ internal sealed class EngineStorage : IDisposable
             storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
             var reader = new StartReader(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions)
             {
-                OnProgress = (stage, done, total) => services.Progress?.Pass(stage, done, total),
+                OnProgress = (stage, done, total) => services.Progress?.ReportOrThrowIfCanceled(stage, done, total),
             };
             NodeRecovery found = NodeRecovery.Read(reader, storage.Log, storage.Snapshots, IsOnlyVoter(options.Cluster));
             services.Progress?.Report(StartStage.InstallsState, 0, 0);
@@ -141,7 +141,7 @@ internal sealed class EngineStorage : IDisposable
         {
             storage?.Dispose();
             foreach (HostedMachine unused in storage is null ? machines.All : []) Quietly.Dispose(unused.Machine as IDisposable);
-            if (error is UnauthorizedAccessException refusal && StartChecks.ExplainAccessDenied(directory, refusal) is { } explained) throw explained;
+            if (error is UnauthorizedAccessException refusal && StartupChecks.ExplainAccessDenied(directory, refusal) is { } explained) throw explained;
             throw;
         }
     }
@@ -152,10 +152,10 @@ internal sealed class EngineStorage : IDisposable
     /// </summary>
     /// <param name="protection">How long after hearing from a leader the node votes for no other node.</param>
     /// <exception cref="IOException">The device failed.</exception>
-    public void BeginPromises(TimeSpan protection)
+    public void BeginLeaderProtection(TimeSpan protection)
     {
         _protection = protection;
-        RememberPromises();
+        PersistLeaderProtection();
     }
 
     /// <summary>
@@ -163,7 +163,7 @@ internal sealed class EngineStorage : IDisposable
     /// periodically.
     /// </summary>
     /// <exception cref="IOException">The device failed.</exception>
-    public void RememberPromises()
+    public void PersistLeaderProtection()
     {
         TimeSpan before = TimeSpan.FromMilliseconds(Incarnation.ProtectedMs);
         TimeSpan binding = _sinceOpened.Elapsed < before && before > _protection ? before : _protection;
@@ -212,7 +212,7 @@ internal sealed class EngineStorage : IDisposable
         {
             if (disk is RealDisk real)
             {
-                using var loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
+                using var loggers = new SafeLoggerFactory(services.LoggerFactory ?? NullLoggerFactory.Instance);
                 OldDirectory.Migrate(real, owner, EngineSettings.ToLog(options, services.MachineRun), loggers.CreateLogger(EngineLog.EngineCategory));
             }
 
@@ -282,13 +282,13 @@ internal sealed class EngineStorage : IDisposable
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
-        StartChecks.CheckSurroundings(directory);
+        StartupChecks.CheckSurroundings(directory);
         var disk = new RealDisk(directory);
         try
         {
-            StartChecks.CheckContent(disk, HasLog(disk));
+            StartupChecks.CheckContent(disk, HasLog(disk));
             OfflineDirectory.DeleteLeftovers(disk);
-            StartReserve.Adjust(disk);
+            StartupSpaceReserve.Adjust(disk);
             if (services.LogStorage is not null) return WithOwnLog(disk, options, directory, services, machines);
             if (CustomLogGuard.IsIn(disk))
             {
@@ -309,7 +309,7 @@ internal sealed class EngineStorage : IDisposable
                     Owner = life.Directory,
                     Life = life.Incarnation.Starts,
                     LifeKnown = life.InLog,
-                    MachineNote = new MachineNote(MachineNote.Memory, life.Directory),
+                    MachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, life.Directory),
                 });
             string description = $"{(isFaster ? "log on FASTER" : "log")} in {disk.DirectoryPath}";
             return new EngineStorage(disk, life, log, Describe(options, description), options, services, machines);

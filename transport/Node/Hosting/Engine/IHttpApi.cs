@@ -9,7 +9,7 @@ namespace DEngine.Engine;
 internal interface IHttpApi : IAsyncDisposable
 {
     /// <summary>The startup progress, which the server reports to health checks until the node is attached.</summary>
-    StartProgress Progress { get; }
+    StartupProgress Progress { get; }
 
     /// <inheritdoc cref="EngineServices.ServesHttp2"/>
     bool ServesHttp2 { get; }

@@ -38,15 +38,15 @@ internal sealed class NodeBuilder
     private const int DurableCheckpointEntries = 10_000;
 
     // The loop calls the network and the port, and both call the loop.
-    private readonly Late<NodeLoop> _loop = new();
-    private readonly Late<PeerNetwork> _network = new();
-    private readonly Late<TcpPort> _port = new();
+    private readonly LateBound<NodeLoop> _loop = new();
+    private readonly LateBound<PeerNetwork> _network = new();
+    private readonly LateBound<TcpPort> _port = new();
 
     private readonly StopState _stop = new();
     private readonly LeaderServices _leaderServices = new();
     private readonly AsyncSignal<RealThreads> _directoryDue = new();
     private readonly EngineStorage _storage;
-    private readonly ForgivingLoggers _loggers;
+    private readonly SafeLoggerFactory _loggers;
     private readonly NodeContext _context;
     private readonly MemberAddresses _addresses;
     private readonly ClusterBoard _board;
@@ -56,7 +56,7 @@ internal sealed class NodeBuilder
     public NodeBuilder(DEngineOptions options, EngineServices services, EngineStorage storage)
     {
         _storage = storage;
-        _loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
+        _loggers = new SafeLoggerFactory(services.LoggerFactory ?? NullLoggerFactory.Instance);
         _context = new NodeContext(options, services, _loggers.CreateLogger(EngineLog.EngineCategory));
         _addresses = new MemberAddresses(_context, _network, _loop);
         _board = new ClusterBoard(_addresses.AddressOf);

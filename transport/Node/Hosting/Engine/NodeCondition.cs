@@ -91,7 +91,7 @@ internal sealed class NodeCondition(
     /// <summary>
     /// Returns the message that explains why a request to accept a data loss was rejected: node <paramref name="holder"/> has, or may have, a longer log.
     /// </summary>
-    public static string WhyNotGivenUp(uint holder, long last) => last == 0
+    public static string WhyLossNotAccepted(uint holder, long last) => last == 0
         ? $"The data loss was not accepted: node {holder} has not responded since this node started, and may have a longer log. If it is down, start it. If it "
             + $"is running, retry in a moment. Add `--give-up {holder}` only if its log is permanently lost, for example if it runs on an empty data directory."
         : $"The data loss was not accepted: node {holder} has the longest known log, which ends at entry {last}, and that log would be discarded. If it is a "

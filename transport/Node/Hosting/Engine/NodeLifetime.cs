@@ -142,7 +142,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
         board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
-        await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescuePatience).ConfigureAwait(false);
+        await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
         if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
         if (_isStarted && !stop.HasFailed && storage.Machines.HasDurable) await WaitForCheckpointAsync().ConfigureAwait(false);
@@ -159,7 +159,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
             LogLeftBehind();
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
         await EndAsync(() => Task.Run(context.Metrics.Dispose), PartPatience).ConfigureAwait(false);
-        ForgivingLoggers.Flush(context.Services.LoggerFactory);
+        SafeLoggerFactory.Flush(context.Services.LoggerFactory);
     }
 
     /// <summary>

@@ -86,7 +86,7 @@ internal static class NodeOpener
         EngineStorage? storage = null;
         try
         {
-            StartProgress progress = services.Progress ?? new StartProgress();
+            StartupProgress progress = services.Progress ?? new StartupProgress();
             progress.CancellationToken = cancellationToken;
             using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
             await using StartingPort? checks =
@@ -94,7 +94,7 @@ internal static class NodeOpener
             services = services with { Progress = progress };
             if (services.ClientListeners is null)
                 await new ListenReport(options.Cluster, NameResolver.Default).LogAsync(listener, LogOf(services)).ConfigureAwait(false);
-            LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
+            LostLogMarker.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
             // An empty directory is checked before it is opened, because a restore would not write into it afterwards.
             FirstStartCheck? check = services.IsFirstStartStrict && options.Backup.To is not null ? new(options, services, LogOf(services)) : null;
@@ -111,7 +111,7 @@ internal static class NodeOpener
 
             NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);
             if (check is not null && !isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start) check.ThrowIfLater(start);
-            storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
+            storage.BeginLeaderProtection(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             return new NodeBuilder(options, services, storage).Build(listener, http);
         }
         catch
@@ -123,7 +123,7 @@ internal static class NodeOpener
     }
 
     private static ILogger LogOf(EngineServices services) =>
-        new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        new SafeLoggerFactory(services.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
 
     private static Dictionary<string, string> EnvironmentVariables()
     {

@@ -31,7 +31,7 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
             : request.Caller == Caller.Trusted ? "the application"
             : request.Caller.Origin;
         LogRequest(
-            logger, node, request.Elapsed >= _slowFrom ? "slow" : "large", RequestSummary.NameOf(method.Face), method.Name, PrefixOf(request.Key), caller,
+            logger, node, request.Elapsed >= _slowFrom ? "slow" : "large", RequestSummary.NameOf(method.FrontEnd), method.Name, PrefixOf(request.Key), caller,
             (long)request.Elapsed.TotalMilliseconds, request.Bytes, RequestSummary.NameOf(request.Series.Outcome),
             request.More == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" ({request.More} more since the last such line)"));
     }

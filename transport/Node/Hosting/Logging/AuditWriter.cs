@@ -15,7 +15,7 @@ internal static partial class AuditWriter
 
     public static async Task RunAsync(ChannelReader<string> lines, string? path, ILoggerFactory? loggers, uint node)
     {
-        using var forgiving = new ForgivingLoggers(loggers ?? NullLoggerFactory.Instance);
+        using var forgiving = new SafeLoggerFactory(loggers ?? NullLoggerFactory.Instance);
         ILogger log = forgiving.CreateLogger(Category);
         bool hasWarned = false;
         while (await lines.WaitToReadAsync().ConfigureAwait(false))

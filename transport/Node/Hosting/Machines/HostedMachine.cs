@@ -21,7 +21,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     private readonly ILogger _log;
     private readonly RunningCalls? _calls;
     private volatile bool _hasEnded;
-    private volatile Standing _standing = new(null);
+    private volatile Availability _standing = new(null);
     private TaskCompletionSource? _nextEvents;
 
     public HostedMachine(string name, Func<IStateMachine> create, ILogger log, RunningCalls? calls)
@@ -44,7 +44,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     public ServiceCore? Service => (Machine as IServiceHolder)?.Service;
 
     /// <summary>
-    /// A task that completes when the stored events or <see cref="Now"/> change, or the node stops. Get it before reading those, so that no change is missed.
+    /// A task that completes when the stored events or <see cref="CurrentAvailability"/> change, or the node stops. Get it before reading those, so that no change is missed.
     /// </summary>
     public Task NextEvents
     {
@@ -63,7 +63,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     /// The state machine's current availability. Each change creates a new object, so a reader can tell whether the state machine was available throughout its
     /// query.
     /// </summary>
-    public Standing Now => _standing;
+    public Availability CurrentAvailability => _standing;
 
     public IDisposable? Enter(string member, long index = 0) => _calls?.Enter(new MachineCall(member, Name, index));
 
@@ -79,7 +79,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public void OnOutage(string? reason)
     {
-        _standing = new Standing(reason);
+        _standing = new Availability(reason);
         WakeReaders();
         if (reason is not null) EndWatchers("The state machine has halted on this node");
     }
@@ -182,7 +182,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     private static EventsLostException Lost(string why) => new($"{why}. Start a new watch, then read the state.");
 
     /// <param name="Outage">The reason why the state machine serves no reads, or null if it serves them.</param>
-    internal sealed record Standing(string? Outage);
+    internal sealed record Availability(string? Outage);
 
     [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]
     private static partial void Unportable(ILogger logger, string name, string warning);

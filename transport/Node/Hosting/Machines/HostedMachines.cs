@@ -19,7 +19,7 @@ internal sealed class HostedMachines
     /// <param name="dataDirectory">Where durable state machines keep their state, or null to use them like any others.</param>
     public HostedMachines(EngineServices? services, string? dataDirectory = null)
     {
-        ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        ILogger log = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         _all = [.. services?.StateMachines.Select(named => new HostedMachine(named.Key, named.Value, log, services.RunningCalls)) ?? []];
         if (Array.Find(_all, hosted => !Taken.TryAdd(hosted.Machine, hosted.Name)) is { } used)
             throw new InvalidOperationException(
@@ -40,7 +40,7 @@ internal sealed class HostedMachines
 
     public bool HasDurable => Named.Any(static named => named.Durable is not null);
 
-    public StateMachineSet Beside(IStateMachine? store) => new(store, Named);
+    public StateMachineSet CombineWithStore(IStateMachine? store) => new(store, Named);
 
     public HostedMachine Find<TMachine>(string? name) =>
         Array.FindAll(_all, hosted => hosted.Machine is TMachine && (name is null || hosted.Name == name)) is [var only] ? only

@@ -15,13 +15,13 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
         while (true)
         {
             if (machine.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
-            HostedMachine.Standing before = machine.Now;
+            HostedMachine.Availability before = machine.CurrentAvailability;
             if (before.Outage is null)
             {
                 // A state machine that halts during the read may roll back to its last good state, so the result counts only if its availability has not
                 // changed.
                 TResult result = read();
-                if (ReferenceEquals(before, machine.Now)) return result;
+                if (ReferenceEquals(before, machine.CurrentAvailability)) return result;
             }
 
             await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
@@ -58,7 +58,7 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
     /// <exception cref="StateMachineHaltedException">The state machine cannot recover by itself, or did not recover in time.</exception>
     private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
-        for (TimeSpan began = context.Clock.Now; machine.Now.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        for (TimeSpan began = context.Clock.Now; machine.CurrentAvailability.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
             (bool mayRecover, string? problem) = await loop.AskAsync(Judge, cancellationToken).ConfigureAwait(false);
             bool isLate = context.Services.RequestTimeout != Timeout.InfiniteTimeSpan && context.Clock.Now - began > context.Services.RequestTimeout;

@@ -35,7 +35,7 @@ internal sealed class ClusterView(NodeContext context, ClusterBoard board, Statu
     public required ConnectionOptions Dialing { get; init; }
 
     /// <summary>How long a remote watch stays open on a node that has no leader.</summary>
-    public TimeSpan WatchPatience => TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs) * WatchGuard.UnconfirmedTimeoutsMax;
+    public TimeSpan LeaderlessWatchTimeout => TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs) * WatchGuard.UnconfirmedTimeoutsMax;
 
     /// <inheritdoc cref="EmbeddedEngine.GetStatusAsync"/>
     public Task<EngineStatus> GetStatusAsync(CancellationToken cancellationToken) => loop.AskAsync(report.Of, cancellationToken);

@@ -32,7 +32,7 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
                 IsDryRun = order.IsDryRun,
             },
             LossOutcome.NothingToAccept => null,
-            LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index)),
+            LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyLossNotAccepted(answer.Longest.Value, answer.Last.Index)),
             _ => throw new InvariantViolationException($"unknown outcome {answer.Outcome}"),
         };
 

@@ -5,7 +5,7 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Engine;
 
 /// <summary>Provides the addresses at which this node reaches the other nodes, and at which they reach it. Thread-safe.</summary>
-internal sealed class MemberAddresses(NodeContext context, Late<PeerNetwork> network, Late<NodeLoop> loop)
+internal sealed class MemberAddresses(NodeContext context, LateBound<PeerNetwork> network, LateBound<NodeLoop> loop)
 {
     public string AddressOf(NodeId id)
     {

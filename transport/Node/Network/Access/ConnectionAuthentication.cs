@@ -33,7 +33,7 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public bool IsStranger => !_isProven && access.IsEnabled;
 
     /// <summary>Whether the connection is served provisionally in a spare slot until it identifies its user, because all client slots were in use.</summary>
-    public bool IsOnTrial => _isOnTrial;
+    public bool IsProvisional => _isOnTrial;
 
     /// <summary>
     /// Whether the connection has identified its user, but no other connection could be evicted for it. The front end then reports that, and closes it.
@@ -50,7 +50,7 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public void Begin() => OfSocket.AddOrUpdate(socket, this);
 
     /// <summary>Marks the connection as authenticated, for example because it has presented a verified certificate, or belongs to a node.</summary>
-    public void Prove() => _isProven = true;
+    public void MarkAuthenticated() => _isProven = true;
 
     /// <summary>
     /// Tries to keep a connection in a spare slot that has turned out to be a client's. If authentication is off, its owner is already known, so it needs a
@@ -87,7 +87,7 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
         AccessState rights = access.State;
         if (Owner.Of(caller, rights).User is not { } user) return;
         if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
-        Prove();
+        MarkAuthenticated();
         deletedUsers.Start();
         if (!_isOnTrial) return;
         bool hasPlace = TryFindPlace(caller, rights);

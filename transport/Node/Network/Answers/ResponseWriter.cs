@@ -40,7 +40,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
     /// <exception cref="IOException">A value cannot be read.</exception>
     public async ValueTask WriteAsync(StoredList list, long itemCount, IItemFormat format)
     {
-        for (long left = itemCount; left > 0; list.Pass())
+        for (long left = itemCount; left > 0; list.Advance())
         {
             if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
             if (left < itemCount) Write(format.Separator);

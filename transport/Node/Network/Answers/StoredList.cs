@@ -107,7 +107,7 @@ internal abstract class StoredList(ResponseScope scope, long revision)
     }
 
     /// <summary>Advances the cursor past the items that were last peeked.</summary>
-    public void Pass() => (PassedKey, PassedPosition, PassedCount) = _peeked;
+    public void Advance() => (PassedKey, PassedPosition, PassedCount) = _peeked;
 
     /// <summary>Returns the items that the cursor has not passed yet, in order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);

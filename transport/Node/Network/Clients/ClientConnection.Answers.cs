@@ -160,7 +160,7 @@ internal sealed partial class ClientConnection
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
             bool wasInVain = status != read.Status;
-            _answers.GiveBack(read);
+            _answers.Return(read);
             if (wasInVain) break;
         }
 
@@ -178,7 +178,7 @@ internal sealed partial class ClientConnection
         {
             (_scope ??= NewScope())?.Clear();
             if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request, _scope)) is not { } result) return null;
-            ReadStatus? status = _service.Conclude(read, result);
+            ReadStatus? status = _service.FinishRead(read, result);
             if (status != ReadStatus.Ready) return status;
             read.Outcome = result.Outcome;
 

@@ -21,7 +21,7 @@ internal sealed partial class ClientConnection
     /// <summary>Cancels the waits for events when the connection ends. The writing task creates it.</summary>
     private CancellationTokenSource? _serviceReads;
 
-    private int _serviceReadsUnderWay;
+    private int _serviceReadsInProgress;
 
     private bool OnServiceRead(in ClientQuery message, ReadOnlySpan<byte> bytes)
     {
@@ -57,13 +57,13 @@ internal sealed partial class ClientConnection
         // Together they may use three quarters, which leaves the rest for commands.
         ServiceRead asked = ServiceRead.TryRead(read.Bytes)!;
         int quarters = asked is ServiceRead.Events { Wait.Ticks: > 0 } ? 2 : 3;
-        if (Volatile.Read(ref _serviceReadsUnderWay) > (long)_options.ClientRequestsInFlightMax * quarters / 4) return ReadStatus.Overloaded;
-        Interlocked.Increment(ref _serviceReadsUnderWay);
+        if (Volatile.Read(ref _serviceReadsInProgress) > (long)_options.ClientRequestsInFlightMax * quarters / 4) return ReadStatus.Overloaded;
+        Interlocked.Increment(ref _serviceReadsInProgress);
         CancellationToken closing = (_serviceReads ??= new CancellationTokenSource()).Token;
         _ = Task.Run(async () =>
         {
             ReadStatus status = await AnswerServiceReadAsync(read, asked, closing).ConfigureAwait(false);
-            Interlocked.Decrement(ref _serviceReadsUnderWay);
+            Interlocked.Decrement(ref _serviceReadsInProgress);
             DecideHere(read, status);
         }, CancellationToken.None);
         return null;

@@ -86,7 +86,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestError? mistake = _service.Limits.Rules.Validate(asked.Keys);
         _answers.OnRequest();
-        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFace.Native };
+        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFrontEnd.Native };
         if (mistake is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };

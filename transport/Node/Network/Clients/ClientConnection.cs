@@ -144,7 +144,7 @@ internal sealed partial class ClientConnection : IFlushable
             {
                 while (MustWait) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_answers.IsClosed) return null;
-                if (Login is { IsOnTrial: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
+                if (Login is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
                 if (refused != DecodeError.None) return CountUnreadable($"a request could not be read ({refused})");
@@ -248,7 +248,7 @@ internal sealed partial class ClientConnection : IFlushable
     private void EndCommand(PendingCommand command, RequestOutcome outcome, TimeSpan now, int replyBytes)
     {
         _service.Requests.Record(command.Method, outcome, now - command.ArrivedAt, command.Bytes + replyBytes, command);
-        _commands.GiveBack(command);
+        _commands.Return(command);
     }
 
     private void Submit(PendingCommand command, EntryKind kind, ReadOnlyMemory<byte> payload)

@@ -57,7 +57,7 @@ internal sealed class PendingCommands(ClientConnection connection)
     }
 
     /// <summary>Returns an object for reuse. Thread-safe.</summary>
-    public void GiveBack(PendingCommand command)
+    public void Return(PendingCommand command)
     {
         command.Payload = default;
         if (!command.IsKept) return;

@@ -146,7 +146,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     }
 
     /// <summary>Keeps a read object that has been served, for reuse. Only the writing task calls it.</summary>
-    public void GiveBack(TRead read)
+    public void Return(TRead read)
     {
         using (_gate.Hold())
         {

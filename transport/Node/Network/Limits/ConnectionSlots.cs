@@ -78,7 +78,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
     }
 
     /// <summary>
-    /// Like <see cref="Take"/>, but evicts a connection only if <see cref="Owner.GivesWay"/> is true for its owner. Returns false if the new connection gets no
+    /// Like <see cref="Take"/>, but evicts a connection only if <see cref="Owner.MustGiveUpSlot"/> is true for its owner. Returns false if the new connection gets no
     /// slot.
     /// </summary>
     public bool TryTakeFromLargest(Socket socket)
@@ -155,7 +155,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
             else await WaitForFreeSlotAsync().ConfigureAwait(false);
         }
 
-        return before.GiveBack(socket);
+        return before.Release(socket);
     }
 
     /// <summary>Waits briefly while all slots are in use. If none becomes free in that time, further calls do not wait for a while.</summary>
@@ -171,7 +171,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
     }
 
     /// <summary>Releases a connection's slot. Returns false if it had no slot here.</summary>
-    public bool GiveBack(Socket socket)
+    public bool Release(Socket socket)
     {
         lock (_gate) return _arrivals.Remove(socket);
     }
@@ -188,7 +188,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
         }
 
         Share largest = shares.Values.DefaultIfEmpty().MinBy(static share => (-share.Count, share.LowestRank));
-        return (largest.Lowest, newcomer is not null && Owner.GivesWay(largest.Count, shares.GetValueOrDefault(OwnerOf(newcomer)).Count));
+        return (largest.Lowest, newcomer is not null && Owner.MustGiveUpSlot(largest.Count, shares.GetValueOrDefault(OwnerOf(newcomer)).Count));
     }
 
     private Owner OwnerOf(Socket socket) => ownerOf?.Invoke(socket) ?? default;

@@ -14,5 +14,5 @@ internal readonly record struct Owner(string? User, string? Address)
     /// Returns whether a holder must give up a slot to a newcomer when none is free. It must have at least two more than the newcomer. With only one more, the
     /// two would swap roles, and take the same slot from each other forever.
     /// </summary>
-    public static bool GivesWay(int held, int heldByNewcomer) => held >= heldByNewcomer + 2;
+    public static bool MustGiveUpSlot(int held, int heldByNewcomer) => held >= heldByNewcomer + 2;
 }

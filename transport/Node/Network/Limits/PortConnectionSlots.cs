@@ -67,7 +67,7 @@ internal sealed class PortConnectionSlots(
     {
         if (socket.SafeHandle.IsClosed) return false;
         if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, LoginTime, IsStranger) && !_clients.TryTakeFromLargest(socket)) return false;
-        _undecided.GiveBack(socket);
+        _undecided.Release(socket);
         return true;
     }
 
@@ -76,7 +76,7 @@ internal sealed class PortConnectionSlots(
     /// </summary>
     public void OnAdministrator(Socket socket)
     {
-        if (_undecided.GiveBack(socket)) _administrators.Take(socket);
+        if (_undecided.Release(socket)) _administrators.Take(socket);
     }
 
     /// <inheritdoc cref="ConnectionSlots.HasLargerOwner"/>
@@ -98,11 +98,11 @@ internal sealed class PortConnectionSlots(
     /// <summary>Gives a slot to a non-member node, which may be about to join. If it already has a client slot, it keeps that one.</summary>
     public void OnGuest(Socket socket)
     {
-        if (_undecided.GiveBack(socket)) _guests.Take(socket);
+        if (_undecided.Release(socket)) _guests.Take(socket);
     }
 
     public void OnMember(Socket socket, NodeId member)
     {
-        if (_clients.GiveBack(socket) || _undecided.GiveBack(socket)) _members.GetOrAdd(member, static _ => new ConnectionSlots(OfMember)).Take(socket);
+        if (_clients.Release(socket) || _undecided.Release(socket)) _members.GetOrAdd(member, static _ => new ConnectionSlots(OfMember)).Take(socket);
     }
 }

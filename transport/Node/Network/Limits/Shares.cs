@@ -38,10 +38,10 @@ internal sealed class Shares<THolder, TItem>
     }
 
     /// <summary>
-    /// Returns <see cref="NewestOfLargest"/> if <see cref="Owner.GivesWay"/> is true for its holder, or null if the newcomer must be rejected.
+    /// Returns <see cref="NewestOfLargest"/> if <see cref="Owner.MustGiveUpSlot"/> is true for its holder, or null if the newcomer must be rejected.
     /// </summary>
     public TItem? FindToEvict(THolder newcomer) =>
-        Owner.GivesWay(_bySize.Max?.Evictable.Count ?? 0, _byHolder.GetValueOrDefault(newcomer)?.Count ?? 0) ? NewestOfLargest : null;
+        Owner.MustGiveUpSlot(_bySize.Max?.Evictable.Count ?? 0, _byHolder.GetValueOrDefault(newcomer)?.Count ?? 0) ? NewestOfLargest : null;
 
     /// <param name="Holder">The holder of the items.</param>
     /// <param name="Number">Orders shares of equal size.</param>

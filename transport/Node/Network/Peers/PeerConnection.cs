@@ -72,7 +72,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     /// </summary>
     private void ReportKinds(byte[] frames, int length)
     {
-        for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onHeard?.Invoke(hello.Sender, SilenceWatch.KindOf(frames.AsSpan(at)));
+        for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onHeard?.Invoke(hello.Sender, SilenceDetector.KindOf(frames.AsSpan(at)));
     }
 
     /// <summary>Sends a receipt if it is time for one, and none is being sent. Thread-safe.</summary>
@@ -87,7 +87,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     {
         try
         {
-            bool isHeldUp = _isHeldUp || PolledStream.Under(stream)?.Poller.Absence > options.ReceiptInterval;
+            bool isHeldUp = _isHeldUp || PolledStream.Under(stream)?.Poller.TimeSinceLastPoll > options.ReceiptInterval;
             new Receipt(Volatile.Read(ref _receivedBytes), isHeldUp).Write(_receipt);
             await stream.WriteAsync(_receipt).ConfigureAwait(false);
             Volatile.Write(ref _isSendingReceipt, 0);

@@ -28,7 +28,7 @@ internal sealed class PeerLink
     private readonly ITransportObserver? _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onHandshake;
     private readonly FrameExchange<RealThreads> _frames;
-    private readonly SilenceWatch _watch;
+    private readonly SilenceDetector _watch;
     private readonly SemaphoreSlim _nudge = new(0, 1);
     private readonly HashSet<HandshakeStatus> _rejections = [];
     private readonly Dictionary<string, int> _tlsFailures = [];
@@ -52,7 +52,7 @@ internal sealed class PeerLink
         _observer = observer;
         _onHandshake = onGreeting;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
-        _watch = new SilenceWatch(hello.Role == ConnectionRole.Heartbeats);
+        _watch = new SilenceDetector(hello.Role == ConnectionRole.Heartbeats);
     }
 
     public NodeId Peer { get; }
@@ -114,7 +114,7 @@ internal sealed class PeerLink
         _frames.Append(frame);
     }
 
-    /// <inheritdoc cref="SilenceWatch.OnHeard"/>
+    /// <inheritdoc cref="SilenceDetector.OnHeard"/>
     public void OnHeard(MessageKind kind) => _watch.OnHeard(kind);
 
     /// <summary>Makes the sending task send the appended frames. Call it only on the event loop.</summary>
@@ -260,7 +260,7 @@ internal sealed class PeerLink
         _rejections.Clear();
         _tlsFailures.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
-        using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceWatch.TicksPerTimeout);
+        using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceDetector.TicksPerTimeout);
         Task closed = ReceiveUntilClosedAsync(stream, hasReceipts);
         Task watching = CloseIfSilentAsync(stream, ticks);
         try

@@ -85,14 +85,14 @@ internal sealed class RequestMeter : IDisposable
     /// Records an embedded get from memory, which takes well under a microsecond. It therefore reads no clock, and a single counter counts both the requests
     /// and the reads of its consistency level.
     /// </summary>
-    public void RecordGetAtOnce(ReadConsistency consistency, ReadOnlyMemory<byte> key, int valueBytes)
+    public void RecordSynchronousGet(ReadConsistency consistency, ReadOnlyMemory<byte> key, int valueBytes)
     {
         RequestSeries series = _getsAtOnce[(int)consistency];
         long number = series.Add(ticks: 0);
         _sampler?.OnRequest(number, series.Method, RequestOutcome.Ok, ticks: 0, key.Length + valueBytes, new KnownSubject(Caller.Trusted, key));
     }
 
-    public long GetsAtOnce(ReadConsistency consistency) => _getsAtOnce[(int)consistency].Count;
+    public long SynchronousGets(ReadConsistency consistency) => _getsAtOnce[(int)consistency].Count;
 
     /// <summary>Records that a gRPC stream has been opened. The request itself is recorded when the stream ends.</summary>
     public void OnStreamOpened(RequestMethod method) => _openedStreams.AddOrUpdate(method, 1, static (_, count) => count + 1);

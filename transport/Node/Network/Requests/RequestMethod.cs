@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Network.Requests;
 
 /// <summary>The front end through which a request has arrived.</summary>
-internal enum RequestFace : byte
+internal enum RequestFrontEnd : byte
 {
     Embedded,
     Native,
@@ -38,11 +38,11 @@ internal sealed class RequestMethod
     /// <summary>The name that is used for every path and message that no front end recognizes.</summary>
     public const string Other = "other";
 
-    private static readonly Dictionary<(RequestFace, string), RequestMethod> Known = [];
+    private static readonly Dictionary<(RequestFrontEnd, string), RequestMethod> Known = [];
 
-    private RequestMethod(RequestFace face, string name, MethodKind kind, string? grpcType, int index) => (Face, Name, Kind, GrpcType, Index) = (face, name, kind, grpcType, index);
+    private RequestMethod(RequestFrontEnd face, string name, MethodKind kind, string? grpcType, int index) => (FrontEnd, Name, Kind, GrpcType, Index) = (face, name, kind, grpcType, index);
 
-    public RequestFace Face { get; }
+    public RequestFrontEnd FrontEnd { get; }
 
     public string Name { get; }
 
@@ -55,7 +55,7 @@ internal sealed class RequestMethod
     public int Index { get; }
 
     /// <summary>Returns the method with this name, and creates it if necessary. This takes a lock, so a front end should cache the result.</summary>
-    public static RequestMethod Of(RequestFace face, string name, MethodKind kind = MethodKind.Timed, string? grpcType = null)
+    public static RequestMethod Of(RequestFrontEnd face, string name, MethodKind kind = MethodKind.Timed, string? grpcType = null)
     {
         lock (Known)
         {

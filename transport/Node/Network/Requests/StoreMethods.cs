@@ -10,7 +10,7 @@ internal sealed class StoreMethods
 {
     private readonly RequestMethod _txn, _range, _lease, _time, _compact, _users, _serviceCommand, _serviceQuery, _serviceEvents;
 
-    private StoreMethods(RequestFace face)
+    private StoreMethods(RequestFrontEnd face)
     {
         (Get, Scan, Put, Delete, Swap, _txn, _range) = (Timed("get"), Timed("scan"), Timed("put"), Timed("delete"), Timed("cas"), Timed("txn"), Timed("range"));
         (_lease, _compact, _users, Login, Session, Other) = (Timed("lease"), Timed("compact"), Timed("users"), Timed("login"), Timed("session"), Timed(RequestMethod.Other));
@@ -20,9 +20,9 @@ internal sealed class StoreMethods
         RequestMethod Timed(string name) => RequestMethod.Of(face, name);
     }
 
-    public static StoreMethods Embedded { get; } = new(RequestFace.Embedded);
+    public static StoreMethods Embedded { get; } = new(RequestFrontEnd.Embedded);
 
-    public static StoreMethods Native { get; } = new(RequestFace.Native);
+    public static StoreMethods Native { get; } = new(RequestFrontEnd.Native);
 
     public RequestMethod Get { get; }
 

@@ -142,7 +142,7 @@ internal sealed class PendingQuery<T>(
     private void Read()
     {
         ReadResult read = service.Read(caller, request, Scope);
-        if (service.Conclude(this, read) is not { } status) return;
+        if (service.FinishRead(this, read) is not { } status) return;
         if (status != ReadStatus.Ready)
         {
             Fail(ErrorOf(status), status);

@@ -73,7 +73,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         if (form.Machine is not null) Span?.SetTag("dengine.state_machine", form.Machine);
         else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
 
-        if (form.Sender is { } sender) service.Loop.MarkAsHandlers(command, sender);
+        if (form.Sender is { } sender) service.Loop.MarkAsHandlerCommand(command, sender);
         Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
             : service.Errors.Rejection() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, Deadline, context.Fence));
         if (error is null)

@@ -9,7 +9,7 @@ namespace DEngine.Network.Service;
 internal readonly record struct RequestContext(Caller Caller)
 {
     /// <summary>The context of the application that embeds the node.</summary>
-    public static RequestContext Embedded => new(Caller.Trusted) { CountedAs = RequestFace.Embedded };
+    public static RequestContext Embedded => new(Caller.Trusted) { CountedAs = RequestFrontEnd.Embedded };
 
     /// <summary>The context for a step of an admin request, which its own front end has already counted.</summary>
     public static RequestContext Internal => new(Caller.Trusted);
@@ -18,7 +18,7 @@ internal readonly record struct RequestContext(Caller Caller)
     /// The front end under which the service counts the request. If it is null, the front end counts the request itself, because one of its requests may
     /// consist of several of the service's.
     /// </summary>
-    public RequestFace? CountedAs { get; init; }
+    public RequestFrontEnd? CountedAs { get; init; }
 
     /// <summary>
     /// A flag that the steps of one front end request share, so that the caller's rate limit counts the request once, and never rejects it halfway. If it is

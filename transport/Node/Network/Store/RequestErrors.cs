@@ -51,14 +51,14 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
                 "The write was canceled before a leader accepted it. It was not applied, and will not be.", cancellationToken);
 
         // The rejection is from the last attempt. Whatever has happened to this node since then takes precedence.
-        if (fence != 0 && (refusal.IsOfNoLeader() || leader()?.Term != fence))
+        if (fence != 0 && (refusal.IsNoLeader() || leader()?.Term != fence))
         {
             return new NoLeaderException(
                 $"Nothing was written: this leader service was started in term {fence}, and its node is no longer the leader of that term or cannot reach a "
                 + "majority. A leader service may write only while its node is the leader. Let the service exit.", leader());
         }
 
-        return refusal.IsOfNoLeader() ? NotTaken("write") : Rejection() ?? refusal.ToException(leader());
+        return refusal.IsNoLeader() ? NotTaken("write") : Rejection() ?? refusal.ToException(leader());
     }
 
     /// <inheritdoc cref="Of(Protocol.Messages.Rejection, long, CancellationToken)" path="/param"/>

@@ -73,7 +73,7 @@ internal sealed class StoreService
     /// <summary>Counts the requests of every front end.</summary>
     public RequestMeter Requests { get; init; } = new();
 
-    /// <summary>The number of reads so far, indexed by consistency. It excludes those counted in <see cref="RequestMeter.GetsAtOnce"/>.</summary>
+    /// <summary>The number of reads so far, indexed by consistency. It excludes those counted in <see cref="RequestMeter.SynchronousGets"/>.</summary>
     public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
 
     /// <summary>
@@ -143,7 +143,7 @@ internal sealed class StoreService
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetWithoutView(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } rights && (!Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
-        else Requests.RecordGetAtOnce(consistency, key, found?.Value.Length ?? 0);
+        else Requests.RecordSynchronousGet(consistency, key, found?.Value.Length ?? 0);
         return true;
     }
 
@@ -155,7 +155,7 @@ internal sealed class StoreService
     /// <param name="key">The key that the request names.</param>
     public void Count(in RequestContext context, RequestMethod method, Exception? error, TimeSpan startedAt, ReadOnlyMemory<byte> key = default)
     {
-        if (context.CountedAs == RequestFace.Embedded)
+        if (context.CountedAs == RequestFrontEnd.Embedded)
             Requests.Record(method, error is null ? RequestOutcome.Ok : RequestOutcomes.Of(error), Now - startedAt, key.Length, new KnownSubject(context.Caller, key));
     }
 
@@ -179,7 +179,7 @@ internal sealed class StoreService
     }
 
     /// <summary>
-    /// Starts a read. After the read has been notified with <see cref="ReadStatus.Ready"/>, its owner calls <see cref="Read"/> and <see cref="Conclude"/> as
+    /// Starts a read. After the read has been notified with <see cref="ReadStatus.Ready"/>, its owner calls <see cref="Read"/> and <see cref="FinishRead"/> as
     /// soon as it has capacity.
     /// </summary>
     /// <returns>A call that completes when the caller's permissions have been checked.</returns>
@@ -227,7 +227,7 @@ internal sealed class StoreService
     /// Finishes a read. Returns <see cref="ReadStatus.Ready"/> if the result may be returned to the caller, or null if the read must be repeated, in which case
     /// it will be notified again.
     /// </summary>
-    public ReadStatus? Conclude(IPendingRead read, in ReadResult result)
+    public ReadStatus? FinishRead(IPendingRead read, in ReadResult result)
     {
         Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Answer) : default;
         AfterRead next = admission.After(result.Answer, read.Consistency);

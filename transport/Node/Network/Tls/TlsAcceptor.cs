@@ -71,7 +71,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     /// <summary>Returns the reason why a connection with this certificate cannot belong to the given peer, or null if it can.</summary>
     public string? CheckPeer(NodeId peer, X509Certificate2? certificate) =>
         certificate is null ? $"node {peer.Value} did not present a certificate"
-        : (CertificateChecks.CheckMark(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
+        : (CertificateChecks.CheckMemberUsages(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
             ? $"the certificate of node {peer.Value} {problem}"
             : null;
 
@@ -106,7 +106,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         }
         finally
         {
-            _handshakes.GiveBack(socket);
+            _handshakes.Release(socket);
         }
 
         return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Rejection = refusal };
@@ -114,7 +114,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {
             if (shown is not X509Certificate2 certificate) return shown is null;
-            string? problem = set.CheckShown(certificate, chain, errors, CertificateChecks.ClientUsage);
+            string? problem = set.CheckRemoteCertificate(certificate, chain, errors, CertificateChecks.ClientUsage);
             isVerified = problem is null;
             refusal = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {problem}";
             return true;

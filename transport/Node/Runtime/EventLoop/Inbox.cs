@@ -120,6 +120,6 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
             if (_queue.ShouldSleep(wait)) _gate.Wait(wait);
         }
 
-        sockets.Turn();
+        sockets.ServeReadySockets();
     }
 }

@@ -35,7 +35,7 @@ public sealed partial class NodeLoop
     }
 
     /// <summary>Marks a command as sent by one of a state machine's handlers. Call it before the command is submitted.</summary>
-    internal void MarkAsHandlers(CommandBuffer command, string machine) => _node.Machines?.Feeds.Mark(command.Payload, machine);
+    internal void MarkAsHandlerCommand(CommandBuffer command, string machine) => _node.Machines?.Feeds.Mark(command.Payload, machine);
 
     /// <inheritdoc cref="Core.Orders.LeaderServices.OnEnded"/>
     internal void PostServiceEnded(object service) => _inbox.Post(InboxItem.Action((node, _) => node?.LeaderServices.OnEnded(service)));

@@ -78,7 +78,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             freeBytes => _body!.PostFreeSpace(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
-            now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => Counters.Lag.Follow(_node!.BeginRestore()), options.Scrub, now),
+            now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => Counters.Lag.TrackProgress(_node!.BeginRestore()), options.Scrub, now),
             $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed)
         {
             ReadAppliedIndex = () => Counters[NodeNumber.AppliedIndex],
@@ -240,10 +240,10 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         Poller.IsOnLoop = true;
         try
         {
-            using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
+            using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.CheckForHang(_clock.Now), null, LookInterval, LookInterval);
             using PoolProbe pool = PoolProbe.ForStalls(PoolPatience, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
-            HeapWatch? watch = _node.Machines is { Set.LocalMachines.Count: > 0 } machines ? new HeapWatch(machines) : null;
+            HeapMonitor? watch = _node.Machines is { Set.LocalMachines.Count: > 0 } machines ? new HeapMonitor(machines) : null;
             _stalls.Reset();
             while (!_endRequested)
             {

@@ -26,7 +26,7 @@ internal sealed class PublishedLag
     public long StateBytes => Volatile.Read(ref _stateBytes);
 
     /// <summary>Tracks the number of bytes that a restore reads. Called on the snapshot thread.</summary>
-    public SnapshotRestore Follow(SnapshotRestore restore)
+    public SnapshotRestore TrackProgress(SnapshotRestore restore)
     {
         Volatile.Write(ref _builtBytes, 0);
         restore.OnProgress = bytes => Volatile.Write(ref _builtBytes, bytes);

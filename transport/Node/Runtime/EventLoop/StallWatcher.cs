@@ -2,10 +2,10 @@ using DEngine.Core.Pacing;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>Determines the cause of event loop stalls. The loop calls all members except <see cref="Look"/> and <see cref="Hanging"/>.</summary>
+/// <summary>Determines the cause of event loop stalls. The loop calls all members except <see cref="CheckForHang"/> and <see cref="Hanging"/>.</summary>
 /// <param name="threshold">Shorter delays are not reported.</param>
 /// <param name="gcPauses">Returns the total time for which the garbage collector has paused the process.</param>
-/// <param name="report">Reports a stall. It is called on the event loop, and by <see cref="Look"/>.</param>
+/// <param name="report">Reports a stall. It is called on the event loop, and by <see cref="CheckForHang"/>.</param>
 internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, Action<LoopStall> report) : IMachineCallWatcher
 {
     private readonly Lock _looking = new();
@@ -58,7 +58,7 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
     }
 
     /// <summary>Reports a call as hanging, once, if it is still the same call as in an earlier check. A timer calls this method.</summary>
-    public void Look(TimeSpan now)
+    public void CheckForHang(TimeSpan now)
     {
         lock (_looking)
         {

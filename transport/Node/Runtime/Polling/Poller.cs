@@ -49,7 +49,7 @@ internal sealed class Poller : IAlarm
     }
 
     /// <summary>How long the loop has been too busy to poll its sockets. Thread-safe.</summary>
-    public TimeSpan Absence => _isWaiting ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Volatile.Read(ref _polledAt));
+    public TimeSpan TimeSinceLastPoll => _isWaiting ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Volatile.Read(ref _polledAt));
 
     /// <summary>Creates a poller, or returns null if epoll is not available.</summary>
     public static Poller? TryCreate() => Epoll.TryCreate() is { } epoll ? new Poller(epoll) : null;
@@ -97,7 +97,7 @@ internal sealed class Poller : IAlarm
     /// <inheritdoc/>
     public void Set() => _epoll.Interrupt();
 
-    /// <summary>Sleeps until a socket is ready, <see cref="Set"/> is called or the time has elapsed. Call <see cref="Turn"/> next.</summary>
+    /// <summary>Sleeps until a socket is ready, <see cref="Set"/> is called or the time has elapsed. Call <see cref="ServeReadySockets"/> next.</summary>
     public void Wait(TimeSpan time)
     {
         _isWaiting = true;
@@ -107,7 +107,7 @@ internal sealed class Poller : IAlarm
     }
 
     /// <summary>Reads and writes the sockets that are ready. Does not wait.</summary>
-    public void Turn()
+    public void ServeReadySockets()
     {
         if (_events < 0) Wait(TimeSpan.Zero);
         for (int i = 0; i < _events; i++)
@@ -131,7 +131,7 @@ internal sealed class Poller : IAlarm
         while (!_streams.IsEmpty)
         {
             Wait(TickInterval);
-            Turn();
+            ServeReadySockets();
         }
 
         _epoll.Dispose();

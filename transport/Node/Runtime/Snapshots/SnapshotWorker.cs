@@ -84,7 +84,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     void ISnapshotLoopHost.Rest(TimeSpan time)
     {
         TimeSpan until = Now + time;
-        _submissions.Rest(() => until - Now);
+        _submissions.Pause(() => until - Now);
     }
 
     void ISnapshotLoopHost.OnResult(SnapshotResult result) => _onResult(result);

@@ -56,7 +56,7 @@ internal sealed class Submissions<TWork, TThreads>
 
     /// <summary>Waits for the given time, regardless of any submitted work, unless a stop begins.</summary>
     /// <param name="timeLeft">Returns the remaining time. It is called again after each wait.</param>
-    public void Rest(Func<TimeSpan> timeLeft)
+    public void Pause(Func<TimeSpan> timeLeft)
     {
         using (_gate.Hold())
         {

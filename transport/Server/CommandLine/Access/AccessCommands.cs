@@ -71,7 +71,7 @@ internal static class AccessCommands
 
     private static int ExitCodeOf(DEngineException error) => error switch
     {
-        UnauthenticatedException or PermissionDeniedException or { Code: ErrorCodes.InvalidRequest or ErrorCodes.TooLarge } => ExitCode.WrongUse,
+        UnauthenticatedException or PermissionDeniedException or { Code: ErrorCodes.InvalidRequest or ErrorCodes.TooLarge } => ExitCode.UsageError,
         InvalidRequestException => ExitCode.No,
         _ => ExitCode.Unreachable,
     };

@@ -44,16 +44,16 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     {
         string? file = parsed.GetValue(PasswordFile);
         if ((parsed.GetValue(User) is { } named and not NoLogin ? named : Variable("USER")) is not { } text)
-            return file is null ? null : throw new CommandFailedException(ExitCode.WrongUse, "--password-file: specify the user with --user");
+            return file is null ? null : throw new CommandFailedException(ExitCode.UsageError, "--password-file: specify the user with --user");
         string[] parts = text.Split(':', 2);
-        if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; specify NAME or NAME:PASSWORD");
+        if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.UsageError, "--user: the name is empty; specify NAME or NAME:PASSWORD");
         string? password = parts is [_, var given] ? given
             : FirstLineOf(file) ?? Variable("PASSWORD") ?? FirstLineOf(Variable("PASSWORD_FILE"))
                 ?? terminal.AskSecret?.Invoke($"Password for {ScreenText.Quote(parts[0])}: ");
         if (password is not null && PasswordText.IsMisread(password))
-            throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password {PasswordText.Misread}; provide it as UTF-8");
+            throw new CommandFailedException(ExitCode.UsageError, $"--user: the password {PasswordText.Misread}; provide it as UTF-8");
         return string.IsNullOrEmpty(password)
-            ? throw new CommandFailedException(ExitCode.WrongUse,
+            ? throw new CommandFailedException(ExitCode.UsageError,
                 $"--user: the password is missing; provide it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
             : new Login(parts[0], password);
     }
@@ -68,11 +68,11 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         {
             return path is null ? null
                 : File.ReadLines(path).FirstOrDefault() is { Length: > 0 } line && !line.Contains('\0', StringComparison.Ordinal) ? line
-                : throw new CommandFailedException(ExitCode.WrongUse, $"{path} has no password in its first line, or is not saved as UTF-8");
+                : throw new CommandFailedException(ExitCode.UsageError, $"{path} has no password in its first line, or is not saved as UTF-8");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, $"the password file cannot be read: {error.Message}");
+            throw new CommandFailedException(ExitCode.UsageError, $"the password file cannot be read: {error.Message}");
         }
     }
 

@@ -109,7 +109,7 @@ internal sealed class RoleCommand(Terminal terminal)
         }
 
         ServiceAccess access = ServiceAccessText.TryParse(parsed.GetRequiredValue(_access)) ?? throw new CommandFailedException(
-            ExitCode.WrongUse, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed with --service: {ServiceAccessText.Allowed}");
+            ExitCode.UsageError, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed with --service: {ServiceAccessText.Allowed}");
         await auth.GrantServicePermissionAsync(role, service, access, parsed.GetValue(_message), cancellationToken).ConfigureAwait(false);
         return AccessOutput.Done($"{RoleOf(parsed)} has the permission {ServiceAccessText.Of(access)} on {Show(service, parsed.GetValue(_message))}");
     }
@@ -125,9 +125,9 @@ internal sealed class RoleCommand(Terminal terminal)
     /// <summary>Returns the service's name, or null if the permission is on keys.</summary>
     private string? ServiceOf(ParseResult parsed) => parsed.GetValue(_service) switch
     {
-        null when parsed.GetValue(_message) is not null => throw new CommandFailedException(ExitCode.WrongUse, "--message needs --service"),
+        null when parsed.GetValue(_message) is not null => throw new CommandFailedException(ExitCode.UsageError, "--message needs --service"),
         not null when parsed.GetValue(_key) is not null || parsed.GetValue(_prefix) || parsed.GetValue(_fromKey) =>
-            throw new CommandFailedException(ExitCode.WrongUse, "specify keys or --service, not both"),
+            throw new CommandFailedException(ExitCode.UsageError, "specify keys or --service, not both"),
         var service => service,
     };
 
@@ -138,12 +138,12 @@ internal sealed class RoleCommand(Terminal terminal)
         "READ" => KeyAccess.Read,
         "WRITE" => KeyAccess.Write,
         "READWRITE" => KeyAccess.ReadWrite,
-        _ => throw new CommandFailedException(ExitCode.WrongUse, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed: read, write or readwrite"),
+        _ => throw new CommandFailedException(ExitCode.UsageError, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed: read, write or readwrite"),
     };
 
     private KeyRange KeysOf(ParseResult parsed)
     {
-        string key = parsed.GetValue(_key) ?? throw new CommandFailedException(ExitCode.WrongUse, "specify KEY or --service NAME");
+        string key = parsed.GetValue(_key) ?? throw new CommandFailedException(ExitCode.UsageError, "specify KEY or --service NAME");
         return (parsed.GetValue(_end), parsed.GetValue(_prefix), parsed.GetValue(_fromKey)) switch
         {
             (null, false, false) => KeyRange.Key(key),
@@ -152,7 +152,7 @@ internal sealed class RoleCommand(Terminal terminal)
 
             // An empty END, such as one from an unset variable, would make the range unbounded.
             ({ Length: > 0 } end, false, false) => KeyRange.Between(key, end),
-            _ => throw new CommandFailedException(ExitCode.WrongUse, "specify at most one of END, --prefix and --from-key; END must not be empty"),
+            _ => throw new CommandFailedException(ExitCode.UsageError, "specify at most one of END, --prefix and --from-key; END must not be empty"),
         };
     }
 }

@@ -29,7 +29,7 @@ internal static class SecretPrompt
         if (PasswordText.IsMisread(password)) throw WrongUse($"the typed password {PasswordText.Misread}; set the terminal to UTF-8");
         return ask("Confirm the password: ") == password ? password : throw WrongUse("the passwords do not match");
 
-        static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
+        static CommandFailedException WrongUse(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
     }
 
     /// <returns>The password, or null if the user canceled.</returns>

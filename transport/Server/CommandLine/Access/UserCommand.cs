@@ -58,7 +58,7 @@ internal sealed class UserCommand(Terminal terminal)
 
     private static string Quoted(ParseResult parsed, Argument<string> argument) => ScreenText.Quote(parsed.GetRequiredValue(argument));
 
-    private static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
+    private static CommandFailedException WrongUse(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
 
     private async Task<AccessOutput> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {

@@ -106,6 +106,6 @@ internal sealed class EtcdCommand(Terminal terminal)
     private int Reject(IEnumerable<string> mistakes)
     {
         foreach (string mistake in mistakes) terminal.Warn(mistake);
-        return ExitCode.WrongUse;
+        return ExitCode.UsageError;
     }
 }

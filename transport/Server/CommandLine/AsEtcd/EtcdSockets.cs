@@ -84,7 +84,7 @@ internal sealed class EtcdSockets : IDisposable
                 ArgumentException when url.IsUnix => "the path is too long for a socket. Choose a shorter one",
                 _ => TcpSockets.ReasonOf(error),
             };
-            throw new CommandFailedException(ExitCode.WrongUse, $"cannot listen on {url}: {reason}");
+            throw new CommandFailedException(ExitCode.UsageError, $"cannot listen on {url}: {reason}");
         }
     }
 

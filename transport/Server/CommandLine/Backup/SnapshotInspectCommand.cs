@@ -43,7 +43,7 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(ExitCode.WrongUse, unreadable.Message);
+            return terminal.Fail(ExitCode.UsageError, unreadable.Message);
         }
     }
 

@@ -76,9 +76,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     {
         (string? file, string? config, string? directory) = (parsed.GetValue(_file), parsed.GetValue(_config), parsed.GetValue(_directory));
         if (file is null == parsed.GetValue(_archive.From) is null)
-            return terminal.Fail(ExitCode.WrongUse, "specify what to restore: either a backup FILE or --from ARCHIVE");
+            return terminal.Fail(ExitCode.UsageError, "specify what to restore: either a backup FILE or --from ARCHIVE");
         if (config is null == directory is null)
-            return terminal.Fail(ExitCode.WrongUse, "specify where to restore: either --config FILE or --data-dir DIR");
+            return terminal.Fail(ExitCode.UsageError, "specify where to restore: either --config FILE or --data-dir DIR");
         try
         {
             ClusterOptions? cluster = config is null ? null : DataDirectory.ClusterOf(config, terminal);
@@ -90,7 +90,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 
             if (cluster is not null && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
             {
-                return terminal.Fail(ExitCode.WrongUse,
+                return terminal.Fail(ExitCode.UsageError,
                     $"node {cluster.NodeId} is a witness, which stores no keys or values, so nothing was restored: start it with an empty data directory");
             }
 
@@ -106,7 +106,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         {
             return refused.Cause switch
             {
-                RestoreRejection.Bump => terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refused.Message}"),
+                RestoreRejection.Bump => terminal.Fail(ExitCode.UsageError, $"--bump-revision: {refused.Message}"),
                 RestoreRejection.OfEtcd => terminal.Fail(
                     ExitCode.No, $"{refused.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
                 RestoreRejection.Damaged or RestoreRejection.Unusable => terminal.Fail(
@@ -126,12 +126,12 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
             string cause = file is null ? "Restoring from an archive needs two to three times the size of a full backup." : full.Message;
-            return terminal.Fail(ExitCode.WrongUse, "the backup does not fit on the volume of the data directory, and nothing was restored. "
+            return terminal.Fail(ExitCode.UsageError, "the backup does not fit on the volume of the data directory, and nothing was restored. "
                 + $"Free disk space on that volume, and retry. ({cause})");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+            return terminal.Fail(ExitCode.UsageError, failed.Message);
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, failed.Message);
+            throw new CommandFailedException(ExitCode.UsageError, failed.Message);
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
             throw new CommandFailedException(
-                ExitCode.WrongUse, $"the volume of {path} is full, and nothing was saved. "
+                ExitCode.UsageError, $"the volume of {path} is full, and nothing was saved. "
                     + "Including temporary files, saving needs two to three times the size of the backup");
         }
     }

@@ -40,9 +40,9 @@ internal sealed class CertsCommand(Terminal terminal)
         (string directory, int days, string client) = (parsed.GetValue(_directory)!, parsed.GetValue(_days), parsed.GetValue(_client)!);
         if ((CertificateTerms.ReadHosts("HOST", parsed.GetValue(_hosts), out string[] given)
             ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("--client-name", client)) is { } mistake)
-            return terminal.Fail(ExitCode.WrongUse, mistake);
+            return terminal.Fail(ExitCode.UsageError, mistake);
         if (OpenSsl.IsMissing)
-            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("creating certificates"));
+            return terminal.Fail(ExitCode.UsageError, OpenSsl.Needed("creating certificates"));
 
         string[] hosts = given.Length == 0 ? Loopback : given;
         (DateTimeOffset from, DateTimeOffset until) = (DateTimeOffset.UtcNow - CertificateTerms.Backdating, DateTimeOffset.UtcNow.AddDays(days));
@@ -57,7 +57,7 @@ internal sealed class CertsCommand(Terminal terminal)
         if (parsed.GetValue(_keepsKey))
             files.Add((CertificateFiles.AuthorityKey, authority.Root.Key));
         if (CertificateFiles.Write(directory, files, "specify a new directory") is { } failure)
-            return terminal.Fail(ExitCode.WrongUse, failure);
+            return terminal.Fail(ExitCode.UsageError, failure);
 
         terminal.Out.WriteLine($"""
             Wrote {string.Join(", ", files.Select(file => file.Name))}; for {string.Join(", ", hosts)}, valid until {CertificateChecks.Show(until.UtcDateTime)}.

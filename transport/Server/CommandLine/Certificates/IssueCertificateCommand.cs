@@ -43,11 +43,11 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
         (string directory, string name, int days) = (parsed.GetValue(_directory)!, parsed.GetValue(_name)!, parsed.GetValue(_days));
         if ((CertificateTerms.ReadHosts(_hosts.Name, parsed.GetValue(_hosts), out string[] hosts)
             ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("NAME", name)) is { } mistake)
-            return terminal.Fail(ExitCode.WrongUse, mistake);
+            return terminal.Fail(ExitCode.UsageError, mistake);
         if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
-            return terminal.Fail(ExitCode.WrongUse, $"NAME: found {ScreenText.Quote(name)}, allowed: a valid file name; use --out to specify the directory");
+            return terminal.Fail(ExitCode.UsageError, $"NAME: found {ScreenText.Quote(name)}, allowed: a valid file name; use --out to specify the directory");
         if (OpenSsl.IsMissing)
-            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("creating certificates"));
+            return terminal.Fail(ExitCode.UsageError, OpenSsl.Needed("creating certificates"));
         try
         {
             using CertificateAuthority authority = Load(directory);
@@ -63,14 +63,14 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (authority.Until <= now)
-            return terminal.Fail(ExitCode.WrongUse,
+            return terminal.Fail(ExitCode.UsageError,
                 $"the CA certificate expired on {CertificateChecks.Show(authority.Until.UtcDateTime)}; create a new CA with `dengine certs init`");
         DateTimeOffset until = authority.Until < now.AddDays(days) ? authority.Until : now.AddDays(days);
         IssuedCertificate issued = authority.Issue(name, hosts, now - CertificateTerms.Backdating, until);
         (string certificate, string key) = ($"{name}.pem", $"{name}-key.pem");
         if (CertificateFiles.Write(target, [(certificate, issued.Certificate), (key, issued.Key)],
             "specify another NAME, or a new directory with --out") is { } failure)
-            return terminal.Fail(ExitCode.WrongUse, failure);
+            return terminal.Fail(ExitCode.UsageError, failure);
 
         terminal.Out.WriteLine($"Wrote {Path.Combine(target, certificate)} and {key}; for {(hosts.Length == 0 ? $"the client {name}" : $"nodes at {string.Join(", ", hosts)}")}, "
             + $"valid until {CertificateChecks.Show(until.UtcDateTime)}{(until == authority.Until ? ", when the CA certificate expires" : "")}.");
@@ -93,6 +93,6 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
             throw Refusal($"the certificate authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
         }
 
-        static CommandFailedException Refusal(string message) => new(ExitCode.WrongUse, message);
+        static CommandFailedException Refusal(string message) => new(ExitCode.UsageError, message);
     }
 }

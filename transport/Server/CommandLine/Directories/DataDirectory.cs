@@ -24,9 +24,9 @@ internal static class DataDirectory
         foreach (string mistake in mistakes)
             terminal.Error.WriteLine(mistake);
         if (mistakes.Count > 0 || result?.Options is not { } options)
-            throw new CommandFailedException(ExitCode.WrongUse, $"the configuration {config} cannot be used, so nothing was done");
+            throw new CommandFailedException(ExitCode.UsageError, $"the configuration {config} cannot be used, so nothing was done");
         if (options.Storage.Log == LogStorageKind.Memory)
-            throw new CommandFailedException(ExitCode.WrongUse, $"{config} sets storage.log = \"memory\", so the node stores nothing on disk");
+            throw new CommandFailedException(ExitCode.UsageError, $"{config} sets storage.log = \"memory\", so the node stores nothing on disk");
         return options.Cluster;
     }
 }

@@ -44,21 +44,21 @@ internal sealed class RecoverCommand(Terminal terminal)
             ClusterOptions cluster = DataDirectory.ClusterOf(config, terminal);
             if (cluster.InitialCluster.Count > 1)
             {
-                return terminal.Fail(ExitCode.WrongUse, $"`dengine recover` creates a new cluster, which must start with only node {cluster.NodeId}: "
+                return terminal.Fail(ExitCode.UsageError, $"`dengine recover` creates a new cluster, which must start with only node {cluster.NodeId}: "
                     + $"list only that node in initial_cluster of {config}, as a voter. Nothing was done");
             }
 
             if (!isMeant)
             {
-                return terminal.Fail(ExitCode.WrongUse, "`dengine recover` discards every write that this node does not have. "
+                return terminal.Fail(ExitCode.UsageError, "`dengine recover` discards every write that this node does not have. "
                     + "Stop all nodes, choose the one with the longest log, and run `dengine recover` with --yes on that node only");
             }
 
             string directory = Path.GetFullPath(DataDirectory.Of(cluster));
-            if (ForeignData.FindHalfRecoverBeside(directory) is { } half)
-                return terminal.Fail(ExitCode.WrongUse, half);
+            if (ForeignData.FindInterruptedRecovery(directory) is { } half)
+                return terminal.Fail(ExitCode.UsageError, half);
             if (!Directory.Exists(directory))
-                return terminal.Fail(ExitCode.WrongUse, $"the directory {directory} does not exist, so there is nothing to recover");
+                return terminal.Fail(ExitCode.UsageError, $"the directory {directory} does not exist, so there is nothing to recover");
             return Recover(directory, resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null);
         }
         catch (CommandFailedException refused)
@@ -67,7 +67,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException or InvalidRequestException)
         {
-            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+            return terminal.Fail(ExitCode.UsageError, failed.Message);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return terminal.Fail(ExitCode.WrongUse, DirectoryChange.FindUnfinished(directory.Disk) is not null
+            return terminal.Fail(ExitCode.UsageError, DirectoryChange.FindUnfinished(directory.Disk) is not null
                 ? $"the volume of {path} is full. Nothing is lost: free disk space, and run recover again"
                 : $"the volume of {path} does not have enough space for a copy of the data, and nothing was changed. "
                     + "Free as much space as the log uses or, if that is not enough, "

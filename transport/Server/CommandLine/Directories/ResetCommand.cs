@@ -35,16 +35,16 @@ internal sealed class ResetCommand(Terminal terminal)
     private int Run(string? config, string? directory, bool isMeant)
     {
         if (config is null == directory is null)
-            return terminal.Fail(ExitCode.WrongUse, "specify the directory: either --config FILE or --data-dir DIR");
+            return terminal.Fail(ExitCode.UsageError, "specify the directory: either --config FILE or --data-dir DIR");
         try
         {
             directory ??= DataDirectory.Of(config!, terminal);
             if (!Directory.Exists(directory))
-                return terminal.Fail(ExitCode.WrongUse, $"the directory {directory} does not exist, so there is nothing to reset");
+                return terminal.Fail(ExitCode.UsageError, $"the directory {directory} does not exist, so there is nothing to reset");
             if (!isMeant)
             {
                 return terminal.Fail(
-                    ExitCode.WrongUse,
+                    ExitCode.UsageError,
                     $"reset permanently deletes everything that this node has stored in {directory}. "
                     + "Every acknowledged write must be on a majority of the other nodes. Add --yes to confirm");
             }
@@ -65,7 +65,7 @@ internal sealed class ResetCommand(Terminal terminal)
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+            return terminal.Fail(ExitCode.UsageError, failed.Message);
         }
     }
 }

@@ -46,12 +46,12 @@ internal sealed class WalCommand(Terminal terminal)
         }
         catch (FileNotFoundException nothing)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's data directory is db_root_dir followed by the node ID, "
+            return terminal.Fail(ExitCode.UsageError, $"{directory}: {nothing.Message} A node's data directory is db_root_dir followed by the node ID, "
                 + "such as db/1. A log that was written by the optional FASTER storage engine cannot be inspected.");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {unreadable.Message}");
+            return terminal.Fail(ExitCode.UsageError, $"{directory}: {unreadable.Message}");
         }
     }
 

@@ -143,7 +143,7 @@ internal sealed class EtcdSource : IDisposable
             ClientCertificateContext = set.Own,
 
             // Throwing is the only way to get the reason for a rejection out of the handshake.
-            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
+            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
                 ? throw new AuthenticationException($"its certificate {problem}")
                 : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
                     ? throw new AuthenticationException($"its certificate is not valid for {endpoint.Host}")

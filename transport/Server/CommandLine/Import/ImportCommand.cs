@@ -67,7 +67,7 @@ internal sealed class ImportCommand(Terminal terminal)
         bool hasCertificates = (parsed.GetValue(_authority) ?? parsed.GetValue(_certificate)) is not null;
         if (ToUri(parsed.GetValue(_endpoint)!, hasCertificates) is not { } endpoint)
         {
-            return terminal.Fail(ExitCode.WrongUse, "--from-etcd: specify one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, "
+            return terminal.Fail(ExitCode.UsageError, "--from-etcd: specify one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, "
                 + "such as 127.0.0.1:2379");
         }
 
@@ -113,7 +113,7 @@ internal sealed class ImportCommand(Terminal terminal)
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return terminal.Fail(ExitCode.WrongUse, failed.Message);
+            return terminal.Fail(ExitCode.UsageError, failed.Message);
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class ImportCommand(Terminal terminal)
             + "Pause compaction or writes in etcd, and import again"),
         StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "etcd did not respond in time. Check that it has a leader, or increase --timeout"),
         StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument =>
-            (ExitCode.WrongUse, $"{status.Detail}. Use --user NAME:PASSWORD to specify a user with the root role, or with permission to read every key"),
+            (ExitCode.UsageError, $"{status.Detail}. Use --user NAME:PASSWORD to specify a user with the root role, or with permission to read every key"),
         _ when status.DebugException?.GetBaseException() is { } cause => (ExitCode.Unreachable,
             $"{(cause is ObjectDisposedException ? "etcd closed the connection" : cause.Message.TrimEnd('.'))}. "
             + "Use etcd's client port (2379 by default). For TLS, specify --cacert, and also --cert and --key if etcd requires a client certificate"),

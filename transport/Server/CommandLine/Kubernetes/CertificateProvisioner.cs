@@ -92,9 +92,9 @@ internal sealed class CertificateProvisioner(KubernetesApi api, string statefulS
     }
 
     private CommandFailedException LostAuthority(string alternative) => new(
-        ExitCode.WrongUse,
+        ExitCode.UsageError,
         $"the Secret {_authorityName} is missing, and a new certificate authority (CA) would lock out all clients. Restore the Secret, or {alternative}");
 
     private CommandFailedException UnusableAuthority(string reason) => new(
-        ExitCode.WrongUse, $"the Secret {_authorityName} cannot issue a node certificate: {reason}. Restore the Secret, or store a valid CA in it");
+        ExitCode.UsageError, $"the Secret {_authorityName} cannot issue a node certificate: {reason}. Restore the Secret, or store a valid CA in it");
 }

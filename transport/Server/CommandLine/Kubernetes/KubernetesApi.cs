@@ -29,7 +29,7 @@ internal sealed class KubernetesApi : IDisposable
     }
 
     /// <summary>Creates a client, or returns null if this process is not in a pod or the pod has no service account token.</summary>
-    public static KubernetesApi? OfThisPod(Func<string, string?> variable) =>
+    public static KubernetesApi? CreateInCluster(Func<string, string?> variable) =>
         variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && ushort.TryParse(variable("KUBERNETES_SERVICE_PORT"), out ushort port) && File.Exists($"{Account}/token")
             ? new KubernetesApi(new UriBuilder(Uri.UriSchemeHttps, host, port).Uri)
             : null;

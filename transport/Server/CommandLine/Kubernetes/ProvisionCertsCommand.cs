@@ -30,10 +30,10 @@ internal sealed class ProvisionCertsCommand(Terminal terminal)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         if (CertificateTerms.ReadHosts("tls.hosts", parsed.GetValue(_hosts), out string[] hosts) is { } mistake)
-            return terminal.Fail(ExitCode.WrongUse, mistake);
-        using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
+            return terminal.Fail(ExitCode.UsageError, mistake);
+        using KubernetesApi? api = KubernetesApi.CreateInCluster(terminal.Variable);
         if (api is null)
-            return terminal.Fail(ExitCode.WrongUse, "`dengine provision-certs` must run in a pod that has a service account token; see `dengine certs`");
+            return terminal.Fail(ExitCode.UsageError, "`dengine provision-certs` must run in a pod that has a service account token; see `dengine certs`");
 
         CertificateProvisioner provisioner = new(api, parsed.GetValue(_set)!, hosts, terminal.Out);
         while (!cancellationToken.IsCancellationRequested)
@@ -49,7 +49,7 @@ internal sealed class ProvisionCertsCommand(Terminal terminal)
             }
             catch (HttpRequestException rejected) when (IsPermanent(rejected.StatusCode))
             {
-                return terminal.Fail(ExitCode.WrongUse, rejected.Message);
+                return terminal.Fail(ExitCode.UsageError, rejected.Message);
             }
             catch (Exception transient) when (transient is HttpRequestException or OperationCanceledException)
             {

@@ -50,9 +50,9 @@ internal sealed class RolloutCommand(Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
+        using KubernetesApi? api = KubernetesApi.CreateInCluster(terminal.Variable);
         if (api is null)
-            return terminal.Fail(ExitCode.WrongUse, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
+            return terminal.Fail(ExitCode.UsageError, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
         using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? said = null; !cancellationToken.IsCancellationRequested;)
@@ -64,7 +64,7 @@ internal sealed class RolloutCommand(Terminal terminal)
             }
             catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
             {
-                return terminal.Fail(ExitCode.WrongUse, refused.Message);
+                return terminal.Fail(ExitCode.UsageError, refused.Message);
             }
             catch (Exception passing) when (passing is HttpRequestException or OperationCanceledException)
             {

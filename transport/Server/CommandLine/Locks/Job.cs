@@ -16,7 +16,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
     /// <summary>How long a program gets to restore the terminal before it is suspended.</summary>
     private static readonly TimeSpan SuspensionTime = TimeSpan.FromMilliseconds(200);
 
-    private readonly GroupWitness _witness = new();
+    private readonly GroupSignalDetector _witness = new();
     private readonly HashSet<int> _passed = [];
 
     /// <summary>The command's process id, while it runs.</summary>
@@ -49,7 +49,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
 
             // A command that exits by itself may intend to leave processes running. If a signal ended it, the remaining processes are unfinished work, and are
             // asked to exit.
-            if (Signals.MayHaveCaused(code) || _passed.Any(Signals.AsksToEnd)) await AskRestToEndAsync().ConfigureAwait(false);
+            if (Signals.IsSignalExitCode(code) || _passed.Any(Signals.IsTerminationRequest)) await AskRestToEndAsync().ConfigureAwait(false);
             else supervisor.Leave();
         }
 
@@ -100,7 +100,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         if (_witness.Take(signal) && (_command is not { } command || ProcessTree.GroupOf(command) == ProcessTree.GroupOf(0))) return;
 
         // A signal to terminate goes to all of the job's processes, because a shell runs its trap only after its current command has exited.
-        if (Signals.AsksToEnd(signal)) SendToAll(signal);
+        if (Signals.IsTerminationRequest(signal)) SendToAll(signal);
         else if (_command is { } running) Signals.Send([running], signal);
     }
 

@@ -80,7 +80,7 @@ internal sealed class LockCommand(Terminal terminal)
     {
         string name = parsed.GetRequiredValue(_name);
         if (parsed.GetRequiredValue(_command)[0].Length == 0)
-            return Fail(parsed, ExitCode.WrongUse, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; specify a program to run");
+            return Fail(parsed, ExitCode.UsageError, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; specify a program to run");
 
         DEngineClient client;
         try
@@ -119,7 +119,7 @@ internal sealed class LockCommand(Terminal terminal)
             catch (DEngineException e)
             {
                 int exitCode = e.Code == ErrorCodes.UpgradeRequired ? ExitCode.No
-                    : e is InvalidRequestException or UnauthenticatedException or PermissionDeniedException ? ExitCode.WrongUse : ExitCode.Unreachable;
+                    : e is InvalidRequestException or UnauthenticatedException or PermissionDeniedException ? ExitCode.UsageError : ExitCode.Unreachable;
                 return Fail(parsed, exitCode, e.Code, $"{e.Message} The command was not run.");
             }
         }

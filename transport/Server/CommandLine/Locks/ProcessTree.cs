@@ -18,8 +18,8 @@ internal static class ProcessTree
 
     public static int[] ChildrenOf(int parent) =>
     [
-        .. from thread in UnlessGone(() => Directory.GetDirectories($"/proc/{parent}/task"))
-           from id in UnlessGone(() => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        .. from thread in ReadOrEmpty(() => Directory.GetDirectories($"/proc/{parent}/task"))
+           from id in ReadOrEmpty(() => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
            select int.Parse(id, CultureInfo.InvariantCulture),
     ];
 
@@ -62,7 +62,7 @@ internal static class ProcessTree
     }
 
     /// <summary>Runs a read of /proc, where a process may vanish at any moment. Returns an empty array if the read fails.</summary>
-    public static string[] UnlessGone(Func<string[]> read)
+    public static string[] ReadOrEmpty(Func<string[]> read)
     {
         try
         {

@@ -37,10 +37,10 @@ internal static class Signals
         : [HangUp, Interrupt, Quit, 14, Terminate, 24, 25, 26, 27, 31];
 
     /// <summary>Returns whether the signal asks a job to exit. The meaning of the other signals is up to the program.</summary>
-    public static bool AsksToEnd(int signal) => signal is HangUp or Interrupt or Quit or Terminate;
+    public static bool IsTerminationRequest(int signal) => signal is HangUp or Interrupt or Quit or Terminate;
 
     /// <summary>Returns whether an exit code may mean that a signal terminated the process.</summary>
-    public static bool MayHaveCaused(int exitCode) => exitCode is > ExitCodeBase and <= ExitCodeBase + NumberMax;
+    public static bool IsSignalExitCode(int exitCode) => exitCode is > ExitCodeBase and <= ExitCodeBase + NumberMax;
 
     /// <summary>
     /// Registers a handler for a signal. A signal that was ignored when this process started, as under nohup, stays ignored, also in child processes.

@@ -53,7 +53,7 @@ internal sealed class SupervisorLink : IDisposable
             _orders.Write(variable);
         }
 
-        void WriteDeadline() => _orders.Write(Supervisor.NowMs + (long)lease.TrustLeft.TotalMilliseconds);
+        void WriteDeadline() => _orders.Write(Supervisor.NowMs + (long)lease.TimeUntilLost.TotalMilliseconds);
         lease.Renewed += () => Send(WriteDeadline);
         WriteDeadline();
     });

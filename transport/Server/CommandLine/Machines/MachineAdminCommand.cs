@@ -19,7 +19,7 @@ internal abstract class MachineAdminCommand(Terminal terminal, string path, bool
     {
         byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineAdminRequest);
         ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
-        return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.WrongUse,
+        return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.UsageError,
             $"this endpoint does not support {path}: it is a node that runs an older release, or a monitoring port. "
                 + "Specify the main port of a newer node with --endpoints");
     }

@@ -32,7 +32,7 @@ internal static class QuotaCommands
     }
 
     /// <summary>A command about the quota of one user or prefix.</summary>
-    private abstract class OfOneQuota(Terminal terminal) : ClusterCommand(terminal)
+    private abstract class SingleQuotaCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         protected QuotaSubject Subject { get; } = new();
 
@@ -41,7 +41,7 @@ internal static class QuotaCommands
         protected static byte[] Body(QuotaRequest request) => JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.QuotaRequest);
     }
 
-    private sealed class Set(Terminal terminal) : OfOneQuota(terminal)
+    private sealed class Set(Terminal terminal) : SingleQuotaCommand(terminal)
     {
         private readonly Option<long?> _rate = Count("--requests-per-second", "The user's rate limit, on each node", min: 1);
         private readonly Option<long?> _leases = Count("--leases", "The maximum number of leases that the user has granted", min: 0);
@@ -73,7 +73,7 @@ internal static class QuotaCommands
             new(name) { Description = description, HelpName = "N", CustomParser = WholeNumber.OptionalFrom(min) };
     }
 
-    private sealed class Remove(Terminal terminal) : OfOneQuota(terminal)
+    private sealed class Remove(Terminal terminal) : SingleQuotaCommand(terminal)
     {
         protected override Command Define() =>
             new("remove", "Remove all limits of a user or a prefix; exit code 1 when it had none") { Aliases = { "delete" } };

@@ -27,14 +27,14 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         if (request.Prefix is "")
         {
             throw new CommandFailedException(
-                ExitCode.WrongUse,
+                ExitCode.UsageError,
                 """an empty prefix would delete every key; to do that, pass this to 'dengine txn': {"success":[{"delete":{"prefix":""}}]}""");
         }
         if (!parsed.GetValue(_inPieces))
             return SendAsync(cluster, request, cancellationToken);
         return request.Prefix is not null
             ? DeletePiecesAsync(cluster, request with { Limit = PieceKeys }, cancellationToken)
-            : throw new CommandFailedException(ExitCode.WrongUse, "delete: --in-pieces requires --prefix");
+            : throw new CommandFailedException(ExitCode.UsageError, "delete: --in-pieces requires --prefix");
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

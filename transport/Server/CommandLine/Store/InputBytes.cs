@@ -21,7 +21,7 @@ internal static class InputBytes
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, e.Message);
+            throw new CommandFailedException(ExitCode.UsageError, e.Message);
         }
     }
 }

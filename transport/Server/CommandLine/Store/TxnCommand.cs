@@ -54,11 +54,11 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         try
         {
-            return TextMark.ToUtf8(text).ToArray();
+            return ByteOrderMark.ToUtf8(text).ToArray();
         }
         catch (DecoderFallbackException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, "the transaction has a UTF-16 byte order mark, but is not valid UTF-16; save it as UTF-8");
+            throw new CommandFailedException(ExitCode.UsageError, "the transaction has a UTF-16 byte order mark, but is not valid UTF-16; save it as UTF-8");
         }
     }
 

@@ -98,7 +98,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
 
         ClusterReply? error = events.Error is { } json ? new ClusterReply(HttpStatusCode.Gone, json) : null;
-        return error is { } last && !PassingErrors.OfRead(ClusterClient.ReadError(last).Error) ? last : null;
+        return error is { } last && !TransientErrors.IsTransientForRead(ClusterClient.ReadError(last).Error) ? last : null;
     }
 
     /// <returns>The revision up to which all changes have been printed.</returns>

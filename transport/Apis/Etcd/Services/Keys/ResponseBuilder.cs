@@ -43,7 +43,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     {
         if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
         RangeResponse answer = Whole(request, unread, page.Count);
-        _long?.BelongTo(context, isWrite: false);
+        _long?.AttachTo(context, isWrite: false);
         return answer;
     }
 
@@ -53,7 +53,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
         // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
         Rpc.TxnResponse answer = Branch(request, result);
-        _long?.BelongTo(context, isWrite);
+        _long?.AttachTo(context, isWrite);
         return answer;
     }
 

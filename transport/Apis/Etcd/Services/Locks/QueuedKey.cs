@@ -73,7 +73,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
                 .FirstAsync(static batch => batch.Events.Count > 0, cancellationToken).ConfigureAwait(false);
             return false;
         }
-        catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error)
+        catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error)
             && call.View.Standing == EngineStatus.MemberStanding && !call.View.HasStopped)
         {
             // The key keeps its position across a leader change.

@@ -50,7 +50,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     {
         // Any overload except the limit on watches is transient, and a client never resumes a canceled watch.
         OverloadedException => error.Message.Contains("raft.watch.max_watcher_count", StringComparison.Ordinal),
-        _ => !PassingErrors.OfRead(error),
+        _ => !TransientErrors.IsTransientForRead(error),
     };
 
     public bool BeginsAfter(long revision) => request.StartRevision - 1 > revision;

@@ -35,7 +35,7 @@ public static class ArchiveRevertExtensions
         // Read from the store first, so that a wrong address or a missing permission fails before the long replay.
         _ = await RevertPlan.ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false);
         ulong cluster = (client as IStoreClient)?.Calls.History.Root ?? 0;
-        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.Until(cancellationToken), point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.WithCancellation(cancellationToken), point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
         using ScratchReplay scratch = await BackupArchive.RunAsync(() => archive.ReplayTo(found, progress, cancellationToken)).ConfigureAwait(false);
         RevertPlan plan = await RevertPlan.MakeAsync(client, keys, found.Index, Read(scratch.Store, keys).ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
         try

@@ -69,7 +69,7 @@ public sealed class BackupArchive : IDisposable
     /// </summary>
     /// <exception cref="IOException">The archive cannot be listed.</exception>
     public Task<IReadOnlyList<RestorableSpan>> ListAsync(CancellationToken cancellationToken = default) =>
-        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(Until(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
+        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(WithCancellation(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
 
     /// <summary>
     /// Writes a backup to a stream. It contains the cluster's data as of a restore point, including users, leases and the application's state machines. To
@@ -110,7 +110,7 @@ public sealed class BackupArchive : IDisposable
     /// <exception cref="RestorePointException">The location contains no archive, or the archive does not contain that lineage.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public Task<ArchiveReport> VerifyAsync(string? history = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default) =>
-        RunAsync(() => new ArchiveVerifier(Until(cancellationToken), progress, cancellationToken).Verify(history));
+        RunAsync(() => new ArchiveVerifier(WithCancellation(cancellationToken), progress, cancellationToken).Verify(history));
 
     /// <summary>
     /// Returns who changed which keys and when, oldest first, by replaying the archive from the last full backup before the first requested change. Commands
@@ -132,7 +132,7 @@ public sealed class BackupArchive : IDisposable
         {
             try
             {
-                new ChangeLog(Until(stop.Token), filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
+                new ChangeLog(WithCancellation(stop.Token), filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
                 return true;
             }
             finally
@@ -179,7 +179,7 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Returns a view of the archive for one operation, whose waits during an outage end when the token is canceled.</summary>
-    internal BackupArchive Until(CancellationToken cancellationToken)
+    internal BackupArchive WithCancellation(CancellationToken cancellationToken)
     {
         var view = (BackupArchive)MemberwiseClone();
         view._cancellation = cancellationToken;
@@ -190,7 +190,7 @@ public sealed class BackupArchive : IDisposable
     internal (RestorePoint Point, DateTimeOffset Time) Save(
         Action<ReadOnlyMemory<byte>> receive, RestorePoint? point, IProgress<double>? progress, CancellationToken cancellationToken)
     {
-        FoundPoint found = Until(cancellationToken).Find(point);
+        FoundPoint found = WithCancellation(cancellationToken).Find(point);
         using ScratchReplay scratch = ReplayTo(found, progress, cancellationToken);
         var time = DateTimeOffset.FromUnixTimeMilliseconds(scratch.Replay.Applier.DateMs);
         scratch.Replay.WriteBackup(bytes =>
@@ -215,7 +215,7 @@ public sealed class BackupArchive : IDisposable
         Action<long> onRead = Meter(ArchiveReplay.BytesToRead(point.Span, full, point.Index), progress, cancellationToken);
 
         // Leave the application's commands to the restored nodes, because only a node checks their results against the cluster's comparisons.
-        var scratch = new ScratchReplay(Until(cancellationToken).Files, point.Span, ScratchDirectory, services: null, onRead);
+        var scratch = new ScratchReplay(WithCancellation(cancellationToken).Files, point.Span, ScratchDirectory, services: null, onRead);
         try
         {
             scratch.Replay.Load(full);

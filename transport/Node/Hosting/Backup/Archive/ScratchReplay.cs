@@ -28,7 +28,7 @@ internal sealed class ScratchReplay : IDisposable
             DirectoryPages pages = Own(new DirectoryPages(Own(new RealDisk(Path.Combine(_folder, "pages")))));
             _ = Own(pages.CreateSnapshots()).Open();
             Store = pages.Store;
-            Machines = Own(new HostedMachines(services).Beside(pages.Store));
+            Machines = Own(new HostedMachines(services).CombineWithStore(pages.Store));
             IArchive fetched = Own(new ReadAheadArchive(archive, span.Runs));
             Replay = Own(new ArchiveReplay(fetched, span, Machines, Own(new RealDisk(Path.Combine(_folder, "machines")))) { Pages = pages, OnRead = onRead });
         }

@@ -7,9 +7,9 @@ namespace DEngine.Configuration.Loading;
 /// <param name="source">The name of the file or variable.</param>
 /// <param name="hasLines">Whether the positions in values are lines of the source. Positions in a variable's text are not shown.</param>
 /// <param name="path">The field's full path, or an empty string at the top level.</param>
-internal sealed class BindingScope(ConfigurationLedger ledger, string source, bool hasLines, string path)
+internal sealed class BindingScope(ConfigurationDiagnostics ledger, string source, bool hasLines, string path)
 {
-    public ConfigurationLedger Ledger { get; } = ledger;
+    public ConfigurationDiagnostics Ledger { get; } = ledger;
 
     public string Path { get; } = path;
 
@@ -21,7 +21,7 @@ internal sealed class BindingScope(ConfigurationLedger ledger, string source, bo
 
     public void Report(TomlPosition position, string found, string allowed)
     {
-        Ledger.Break(Path);
+        Ledger.MarkUnusable(Path);
         Ledger.Report(OriginAt(position), Path, found, allowed);
     }
 

@@ -9,7 +9,7 @@ namespace DEngine.Configuration.Loading;
 /// Checks the constraints between fields, and reports the settings that this version rejects or only warns about. A check is skipped if its fields are
 /// unusable, because their own errors have already been reported.
 /// </summary>
-internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
+internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationDiagnostics ledger, ReadingPurpose purpose)
 {
     /// <summary>The maximum percentage by which each clock may run fast or slow while a lease remains safe.</summary>
     public const int DriftPercentMax = 5;
@@ -199,11 +199,11 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
     /// </summary>
     private string DirectoryToWrite() =>
         $"{options.Cluster.DbRootDir}{Path.DirectorySeparatorChar}{options.Cluster.NodeId}" is var own && Directory.Exists(own)
-        && DirectoryProbe.ForeseeFault(options.Cluster.DbRootDir) is not null ? own : options.Cluster.DbRootDir;
+        && DirectoryProbe.PredictFault(options.Cluster.DbRootDir) is not null ? own : options.Cluster.DbRootDir;
 
     private void CheckDirectory(string path, string directory)
     {
-        if (ledger.AreUsable(path) && (purpose == ReadingPurpose.Check ? DirectoryProbe.ForeseeFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
+        if (ledger.AreUsable(path) && (purpose == ReadingPurpose.Check ? DirectoryProbe.PredictFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
             ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can create and write to");
     }
 

@@ -35,7 +35,7 @@ public static class ConfigurationLoader
         bool isLiteral = string.IsNullOrEmpty(path) || Path.Exists(path) || File.Exists($"{path}.toml");
         ConfigurationFile file = ConfigurationFile.Read(isLiteral ? path : paths.Expand(path) ?? path);
         TomlDocument document = file.Document;
-        ConfigurationLedger ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
+        ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
         if (file.Error is { } mistake)
             ledger.Report(new ConfigurationOrigin(mistake.Source, mistake.Line), mistake.Field, mistake.Found, mistake.Allowed);
         foreach (TomlError error in document.Errors)
@@ -73,9 +73,9 @@ public static class ConfigurationLoader
         ArgumentNullException.ThrowIfNull(options);
 
         const string source = "options";
-        ConfigurationLedger ledger = new(new ConfigurationOrigin(source, null)) { NamesDefaults = false };
+        ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(source, null)) { NamesDefaults = false };
         foreach (string unreadable in options.Section?.Unreadable ?? [])
-            ledger.Break(unreadable);
+            ledger.MarkUnusable(unreadable);
         ConfigurationBinder.Validate(ConfigurationSchema.Fields, options, new BindingScope(ledger, source, hasLines: false, path: ""));
         string directory = new PathExpansion(Environment.GetEnvironmentVariable)
             .ExpandDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir, options.Cluster.NodeId, ledger);
@@ -87,7 +87,7 @@ public static class ConfigurationLoader
     }
 
     /// <summary>Reports each missing required field, at the header of its table if the file has one.</summary>
-    private static void ReportMissing(TomlTable root, string file, ConfigurationLedger ledger)
+    private static void ReportMissing(TomlTable root, string file, ConfigurationDiagnostics ledger)
     {
         if (ledger.IsIncomplete)
             return;
@@ -99,7 +99,7 @@ public static class ConfigurationLoader
 
             string section = field.Path[..field.Path.IndexOf('.', StringComparison.Ordinal)];
             int line = root.TryGet(section, out TomlEntry? entry) ? entry.KeyPosition.Line : 1;
-            ledger.Break(field.Path);
+            ledger.MarkUnusable(field.Path);
             ledger.Report(new ConfigurationOrigin(file, line), field.Path, "nothing", $"{field.Range} (required)");
         }
     }

@@ -4,7 +4,7 @@ using DEngine.Configuration.Toml;
 namespace DEngine.Configuration.Loading;
 
 /// <summary>Applies settings from outside the file. Each is given by its field's full path, with its value as text.</summary>
-internal sealed class ConfigurationOverrides(DEngineOptions options, ConfigurationLedger ledger)
+internal sealed class ConfigurationOverrides(DEngineOptions options, ConfigurationDiagnostics ledger)
 {
     private const string Prefix = "DENGINE__";
     private const string Separator = "__";

@@ -42,7 +42,7 @@ internal static class DirectoryProbe
     /// Predicts the result of <see cref="FindFault"/> without creating or writing anything, by asking the system about the nearest existing directory.
     /// Permissions are not checked on Windows.
     /// </summary>
-    public static string? ForeseeFault(string directory)
+    public static string? PredictFault(string directory)
     {
         const int WriteAndSearch = 2 | 1;
         if (File.Exists(directory))

@@ -24,7 +24,7 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
     /// Returns the directory that a field refers to. Version 0.1 took the path literally, so a node that has its files in a directory named <c>~</c> keeps
     /// using it, because it would start empty anywhere else.
     /// </summary>
-    public string ExpandDirectory(string field, string directory, uint node, ConfigurationLedger ledger)
+    public string ExpandDirectory(string field, string directory, uint node, ConfigurationDiagnostics ledger)
     {
         if (!ledger.AreUsable(field)) return directory;
         string written = TomlText.Quote(directory);
@@ -46,7 +46,7 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
         }
 
         if (expanded is not null) return expanded;
-        ledger.Break(field);
+        ledger.MarkUnusable(field);
         string cause = start.Groups["name"].Success ? "is not set" : "is not a known home directory";
         ledger.ReportAcross(field, $"{written}, and {TomlText.Bare(start.Value)} {cause}", $"a full path, or {TomlText.Quote($"./{directory}")} for a directory of that name");
         return directory;

@@ -10,7 +10,7 @@ internal static class TlsChecks
     public const string UsableFiles = "a certificate with its private key (PEM or PFX), and a CA certificate (PEM); see docs/operating/security.md";
 
     /// <returns>The certificates from the files, or null if no files are used or they cannot be loaded.</returns>
-    public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
+    public static CertificateSet? Run(TlsOptions tls, ConfigurationDiagnostics ledger)
     {
         (string Field, string? Path)[] files = FilesOf(tls);
         if (!ledger.AreUsable(FieldPaths.EnableTls)) return null;
@@ -46,7 +46,7 @@ internal static class TlsChecks
     /// Reports the certificate problems for which a starting node only logs a warning. A node without peers does not need a member certificate, only one that
     /// is currently valid.
     /// </summary>
-    public static void CheckMembership(CertificateSet certificates, ClusterOptions cluster, ConfigurationLedger ledger)
+    public static void CheckMembership(CertificateSet certificates, ClusterOptions cluster, ConfigurationDiagnostics ledger)
     {
         string?[] addresses = [cluster.AdvertiseAddress, cluster.InitialCluster.FirstOrDefault(member => member.Id == cluster.NodeId)?.Address];
         NodeCertificateFaults faults = NodeCertificateFaults.Of(certificates, NodeCertificateFaults.HostsIn(addresses));
@@ -73,7 +73,7 @@ internal static class TlsChecks
         (FieldPaths.Authority, tls.CertificateAuthorityRootPath),
     ];
 
-    private static CertificateSet? LoadFiles(TlsOptions tls, ConfigurationLedger ledger)
+    private static CertificateSet? LoadFiles(TlsOptions tls, ConfigurationDiagnostics ledger)
     {
         try
         {

@@ -69,7 +69,7 @@ internal sealed class ConfigurationField<TTarget, TValue>(
     {
         scope.Given(value.Position);
         if (value is TomlInvalid)
-            scope.Ledger.Break(scope.Path);
+            scope.Ledger.MarkUnusable(scope.Path);
         else if (type.TryRead(value, scope, out TValue? read))
             set(target, read);
     }

@@ -17,7 +17,7 @@ internal sealed partial class SectionReport(string? sectionPath)
     private const string BatchAsJson = """{ "Batch": { "Threshold": 100, "IntervalMs": 20 } }""";
     private const int NameCharactersMax = 200;
 
-    private readonly ConfigurationLedger _unreadable = new(new ConfigurationOrigin("", null));
+    private readonly ConfigurationDiagnostics _unreadable = new(new ConfigurationOrigin("", null));
     private readonly List<ConfigurationMistake> _misnamed = [];
     private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);

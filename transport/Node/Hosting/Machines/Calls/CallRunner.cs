@@ -80,7 +80,7 @@ internal sealed class CallRunner : IHandlerRunner
         {
             for (; !run.Tenure.IsCancellationRequested; await _changed.WaitAsync().ConfigureAwait(false))
             {
-                TimeSpan? pause = _machine.Now.Outage is null ? BeginWork(queue, run, giveUp.Token) : LookPause;
+                TimeSpan? pause = _machine.CurrentAvailability.Outage is null ? BeginWork(queue, run, giveUp.Token) : LookPause;
                 alarm.Change(pause is { } time ? HandlerRun.WholeMilliseconds(time) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             }
         }

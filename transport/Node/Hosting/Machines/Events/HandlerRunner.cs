@@ -38,7 +38,7 @@ internal sealed class HandlerRunner : IHandlerRunner
 
     public HandlerMonitor Monitor { get; }
 
-    private bool IsHalted => _machine.Now.Outage is not null;
+    private bool IsHalted => _machine.CurrentAvailability.Outage is not null;
 
     private TimeSpan StopTimeout => _leaderServices.StopTimeout;
 

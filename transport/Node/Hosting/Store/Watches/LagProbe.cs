@@ -39,7 +39,7 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
     /// interval.
     /// </summary>
     /// <returns>The result of submitting the probe, or null if none was sent.</returns>
-    public PostResult? Look(TimeSpan now)
+    public PostResult? Check(TimeSpan now)
     {
         (Answer answer, TimeSpan passed) = (_answer, now - _lookedAt);
         _lookedAt = now;

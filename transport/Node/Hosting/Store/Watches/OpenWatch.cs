@@ -37,7 +37,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     public string Origin { get; init; } = "";
 
     /// <summary>Whether the watch may be evicted in favor of another. It is the same for all watches of a connection.</summary>
-    public bool MayGiveWay { get; init; } = true;
+    public bool IsEvictable { get; init; } = true;
 
     /// <summary>The owner at the time when the watch was opened.</summary>
     public Owner Owner { get; init; }

@@ -76,6 +76,6 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     /// <summary>Checks whether the node is behind. Called on each tick of the hub.</summary>
     public void Probe()
     {
-        if (_lag.Look(Now) == PostResult.Closed) Stop();
+        if (_lag.Check(Now) == PostResult.Closed) Stop();
     }
 }

@@ -63,7 +63,7 @@ internal sealed class WatchHub : IDisposable
         var watch = new OpenWatch(request, context.IsRemote, Guard.Now)
         {
             Connection = context.Connection ?? OpenWatch.EmbeddedConnection,
-            MayGiveWay = !context.KeepsWatches,
+            IsEvictable = !context.KeepsWatches,
             Origin = context.Caller.Origin,
             Owner = Owner.Of(context.Caller, Guard.Rights),
         };

@@ -120,7 +120,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         }
         finally
         {
-            StoreMethods methods = context.CountedAs == RequestFace.Native ? StoreMethods.Native : StoreMethods.Embedded;
+            StoreMethods methods = context.CountedAs == RequestFrontEnd.Native ? StoreMethods.Native : StoreMethods.Embedded;
             if (context.CountedAs is not null) service.Requests.Record(methods.Watch, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(context.Caller, request.Keys.Start));
         }
     }

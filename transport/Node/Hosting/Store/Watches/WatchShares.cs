@@ -13,9 +13,9 @@ internal sealed class WatchShares
 
     public void Add(OpenWatch watch)
     {
-        _byOwner.Add(watch.Owner, watch, watch.MayGiveWay);
+        _byOwner.Add(watch.Owner, watch, watch.IsEvictable);
         if (!_byConnection.TryGetValue(watch.Owner, out Shares<object, OpenWatch>? connections)) _byConnection.Add(watch.Owner, connections = new());
-        connections.Add(watch.Connection, watch, watch.MayGiveWay);
+        connections.Add(watch.Connection, watch, watch.IsEvictable);
     }
 
     public void Remove(OpenWatch watch)

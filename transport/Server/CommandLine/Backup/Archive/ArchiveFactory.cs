@@ -18,11 +18,11 @@ internal static class ArchiveFactory
                 ScratchDirectory = scratchDirectory,
                 EncryptionKeyPath = task.KeyFileOf(parsed),
                 OnWarning = task.Warn,
-            }.Until(task.Interrupted);
+            }.WithCancellation(task.Interrupted);
         }
         catch (ArgumentException unusable)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, $"--from: {unusable.Message}");
+            throw new CommandFailedException(ExitCode.UsageError, $"--from: {unusable.Message}");
         }
     }
 }

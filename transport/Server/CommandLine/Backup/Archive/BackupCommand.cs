@@ -100,7 +100,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
             using var task = new ArchiveTask(Terminal);
             if (replays && !Directory.Exists(within))
             {
-                throw new CommandFailedException(ExitCode.WrongUse, $"the directory {within} for temporary files does not exist. "
+                throw new CommandFailedException(ExitCode.UsageError, $"the directory {within} for temporary files does not exist. "
                     + "Specify another with --scratch-dir");
             }
 
@@ -118,12 +118,12 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return Fail(ExitCode.WrongUse, "failed", $"not enough disk space for the output, or for temporary files in {within}. "
+            return Fail(ExitCode.UsageError, "failed", $"not enough disk space for the output, or for temporary files in {within}. "
                 + "Free disk space, or specify another directory with --scratch-dir");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
-            return Fail(ExitCode.WrongUse, "failed", failed.Message);
+            return Fail(ExitCode.UsageError, "failed", failed.Message);
         }
 
         int Fail(int exitCode, string code, string message)

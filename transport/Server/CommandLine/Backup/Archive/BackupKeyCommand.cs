@@ -24,7 +24,7 @@ internal sealed class BackupKeyCommand(Terminal terminal)
         }
         catch (IOException failed)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"no key was written: {failed.Message}");
+            return terminal.Fail(ExitCode.UsageError, $"no key was written: {failed.Message}");
         }
 
         terminal.Out.WriteLine(keys.Keys.Count == 1

@@ -39,9 +39,9 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
             ToRevision = parsed.GetValue(_last),
             History = HistoryOf(parsed),
         };
-        if (filter.Since > filter.Until) throw new CommandFailedException(ExitCode.WrongUse, "--since is later than --until, so no change can match");
+        if (filter.Since > filter.Until) throw new CommandFailedException(ExitCode.UsageError, "--since is later than --until, so no change can match");
         if (filter.FromRevision > filter.ToRevision)
-            throw new CommandFailedException(ExitCode.WrongUse, "--from-revision is greater than --to-revision, so no change can match");
+            throw new CommandFailedException(ExitCode.UsageError, "--from-revision is greater than --to-revision, so no change can match");
         task.BeginBar("replaying the archive", BarDelayMs);
         return task.Wait(PrintAsync(archive.ReadChangesAsync(filter, task, task.Interrupted), task, IsJson(parsed)));
     }

@@ -57,14 +57,14 @@ internal static class LeaseCommand
         }
     }
 
-    private abstract class OfOneLease(Terminal terminal) : ClusterCommand(terminal)
+    private abstract class SingleLeaseCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         protected Argument<long?> Id { get; } = new("ID") { Description = "The lease ID", Arity = ArgumentArity.ExactlyOne, CustomParser = LeaseArguments.Id };
 
         protected byte[] BodyOf(ParseResult parsed) => Body(new LeaseRequest($"{parsed.GetValue(Id)}"));
     }
 
-    private sealed class KeepAlive(Terminal terminal) : OfOneLease(terminal)
+    private sealed class KeepAlive(Terminal terminal) : SingleLeaseCommand(terminal)
     {
         private const double PauseSecondsMax = 3_600;
 
@@ -101,7 +101,7 @@ internal static class LeaseCommand
         }
     }
 
-    private sealed class Revoke(Terminal terminal) : OfOneLease(terminal)
+    private sealed class Revoke(Terminal terminal) : SingleLeaseCommand(terminal)
     {
         private readonly Option<string> _owner = new("--owner")
         {
@@ -160,7 +160,7 @@ internal static class LeaseCommand
         private bool IsOfMany(ParseResult parsed) => parsed.GetValue(_owner) is not null || parsed.GetValue(_ownerless);
     }
 
-    private sealed class ShowOne(Terminal terminal) : OfOneLease(terminal)
+    private sealed class ShowOne(Terminal terminal) : SingleLeaseCommand(terminal)
     {
         protected override Command Define() =>
             new("show", "Show the remaining TTL of a lease, and its keys") { Arguments = { Id }, Aliases = { "timetolive" } };

@@ -10,7 +10,7 @@ internal static class RevertCheck
     /// <summary>The maximum number of times that the keys are read, so that a writer that never stops cannot keep the command running forever.</summary>
     private const int ReadingsMax = 5;
 
-    public static bool IsOfKubernetes(RevertPlan plan) =>
+    public static bool HasKubernetesKeys(RevertPlan plan) =>
         plan.ReadChanges().Any(static change => change.Action != RevertAction.Leased && change.Key.Span.StartsWith("/registry/"u8));
 
     /// <summary>

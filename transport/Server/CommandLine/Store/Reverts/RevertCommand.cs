@@ -64,7 +64,7 @@ internal sealed class RevertCommand(Terminal terminal)
         CommandFailedException failed => failed.ExitCode,
         RevisionCompactedException or TimeUnavailableException => ExitCode.No,
         InvalidRequestException { Code: ErrorCodes.UpgradeRequired } => ExitCode.No,
-        InvalidRequestException or UnauthenticatedException or PermissionDeniedException => ExitCode.WrongUse,
+        InvalidRequestException or UnauthenticatedException or PermissionDeniedException => ExitCode.UsageError,
         _ => ExitCode.Unreachable,
     };
 
@@ -100,7 +100,7 @@ internal sealed class RevertCommand(Terminal terminal)
             bool asks = !parsed.GetValue(_yes) && !parsed.GetValue(_dryRun);
             if (asks && (terminal.AskSecret is null || _options.IsJson(parsed)))
             {
-                throw new CommandFailedException(ExitCode.WrongUse, "revert can ask for confirmation only in a terminal, and not with --json: "
+                throw new CommandFailedException(ExitCode.UsageError, "revert can ask for confirmation only in a terminal, and not with --json: "
                     + "add --yes, or --dry-run to see what would change");
             }
 
@@ -110,7 +110,7 @@ internal sealed class RevertCommand(Terminal terminal)
                 using RevertPlan plan = await PlanAsync(client, parsed, cancellationToken).ConfigureAwait(false);
                 report = ReportOf(parsed, plan);
                 report.ShowPlan(cancellationToken);
-                bool isOfKubernetes = RevertCheck.IsOfKubernetes(plan);
+                bool isOfKubernetes = RevertCheck.HasKubernetesKeys(plan);
                 if (isOfKubernetes)
                     terminal.Warn(RevertCheck.KubernetesWarning);
                 if (parsed.GetValue(_dryRun))
@@ -130,7 +130,7 @@ internal sealed class RevertCommand(Terminal terminal)
             string reason = ReasonOf(isInterrupted ? new OperationCanceledException() : e)
                 .Replace("Nothing was done: ", "", StringComparison.Ordinal)
                 .Replace("Nothing was done. ", "", StringComparison.Ordinal);
-            string message = $"{reason} {report?.Standing ?? NothingChanged}";
+            string message = $"{reason} {report?.ProgressMessage ?? NothingChanged}";
             string code = isInterrupted ? "interrupted" : (e as DEngineException)?.Code ?? "failed";
             if (_options.IsJson(parsed))
                 terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));

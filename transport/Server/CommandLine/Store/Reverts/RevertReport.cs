@@ -17,7 +17,7 @@ namespace DEngine.Server.CommandLine.Reverts;
 internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan plan, string again, string undo)
 {
     /// <summary>A message that says how far an unfinished revert got, and how to continue or undo it.</summary>
-    public string Standing
+    public string ProgressMessage
     {
         get
         {

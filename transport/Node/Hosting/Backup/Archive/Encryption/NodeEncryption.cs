@@ -17,7 +17,7 @@ internal static partial class NodeEncryption
     /// </summary>
     public static FeatureLevel LevelOf(BackupOptions options) => options.EncryptionKeyPath is null ? FeatureLevel.Fourth : FeatureLevel.Fifth;
 
-    public static void Check(BackupOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
+    public static void Check(BackupOptions options, ConfigurationDiagnostics ledger, ReadingPurpose purpose)
     {
         if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
 
@@ -58,7 +58,7 @@ internal static partial class NodeEncryption
         }
     }
 
-    private static void CheckFile(string path, ConfigurationLedger ledger)
+    private static void CheckFile(string path, ConfigurationDiagnostics ledger)
     {
         try
         {

@@ -12,7 +12,7 @@ internal sealed class ArchiveReader(IArchive place, KeyFile? keys, Action<string
 
     /// <summary>Returns the archive's files for one operation. The result does not need to be disposed.</summary>
     public EncryptedArchive FilesUntil(CancellationToken cancellationToken) =>
-        new(new PatientArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or EncryptionKeyPath in C#") { OnClearFile = WarnOnce };
+        new(new RetryingArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or EncryptionKeyPath in C#") { OnClearFile = WarnOnce };
 
     private void WarnOnce(string name)
     {

@@ -42,7 +42,7 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public ReplayResult Run(CancellationToken cancellationToken = default)
     {
-        BackupArchive cancellable = archive.Until(cancellationToken);
+        BackupArchive cancellable = archive.WithCancellation(cancellationToken);
         FoundPoint end = cancellable.Find(To);
         if (FromRevision < end.Span.First.Index)
         {

@@ -7,7 +7,7 @@ namespace DEngine.Directories;
 /// needs no free space on other volumes, but needs new blocks on these. The file is deleted when a startup finds the volume full, and recreated by a startup
 /// that finds enough free space.
 /// </summary>
-internal static class StartReserve
+internal static class StartupSpaceReserve
 {
     private const string Name = "start-reserve";
     private const int Bytes = 8 << 20;

@@ -5,11 +5,11 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Network.Tests;
 
 /// <summary>A healthy connection is never given up, however little or slowly it carries.</summary>
-public sealed class SilenceWatchTests
+public sealed class SilenceDetectorTests
 {
-    private const int Ticks = 100 * SilenceWatch.TicksPerTimeout;
+    private const int Ticks = 100 * SilenceDetector.TicksPerTimeout;
 
-    private readonly SilenceWatch _watch = new(carriesHeartbeats: false);
+    private readonly SilenceDetector _watch = new(carriesHeartbeats: false);
 
     [Theory]
     [InlineData(0, 0, false)]

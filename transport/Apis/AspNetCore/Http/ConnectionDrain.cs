@@ -4,7 +4,7 @@ namespace DEngine.Server.Http;
 /// Drains HTTP/1.1 clients before their connections are closed. A request that races with a close has an unknown outcome, so each response first announces that
 /// it is the last on its connection. Thread-safe.
 /// </summary>
-internal sealed class Farewell
+internal sealed class ConnectionDrain
 {
     /// <summary>A client that has sent nothing for this long is idle, and notices the close before its next request.</summary>
     private const long QuietMs = 200;
@@ -24,7 +24,7 @@ internal sealed class Farewell
     /// Starts draining, and completes when requests have stopped arriving. The port no longer accepts connections by then, so each connection brings at most
     /// one more request.
     /// </summary>
-    public async Task SayAsync(CancellationToken cancellationToken)
+    public async Task DrainAsync(CancellationToken cancellationToken)
     {
         _hasBegun = true;
         while (Volatile.Read(ref _requestAtMs) + QuietMs - Environment.TickCount64 is > 0 and var leftMs && !cancellationToken.IsCancellationRequested)

@@ -12,7 +12,7 @@ namespace DEngine.Directories;
 /// Recovers a node on a volume that has no space for copies of the data. It applies the log, and writes a checkpoint that has no members and refers to the
 /// node's existing pages. Pages are immutable, so the old and the new files share them through hard links.
 /// </summary>
-internal static class PagedRecover
+internal static class PagedRecovery
 {
     /// <summary>The ordinary recovery makes up to three copies of the directory, and the following startup makes a fourth.</summary>
     private const int CopiesMax = 4;

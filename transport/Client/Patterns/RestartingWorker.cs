@@ -9,7 +9,7 @@ namespace DEngine;
 /// Runs work that must last for the lifetime of a process. The work restarts whenever it ends, until it is stopped or its client can no longer be used.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token outlives a stop.")]
-internal sealed class Background
+internal sealed class RestartingWorker
 {
     /// <summary>
     /// The bounds of the delay between attempts. The maximum is longer than the time for which a node blocks an address after failed authentication attempts.
@@ -121,9 +121,9 @@ internal sealed class Background
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
-                if (isOver || !(IsOvertaken(error) || (isPatient && PassingErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
+                if (isOver || !(IsOvertaken(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
                 if (isOver) break;
-                if (PassingErrors.OfReadFromPresent(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
+                if (TransientErrors.IsTransientForCurrentRead(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
             }
 
             if (Stopwatch.GetElapsedTime(start) > 2 * pause) pause = PauseMin;

@@ -8,7 +8,7 @@ namespace DEngine.Network.Peers;
 /// whether it responds to requests. Time is counted in ticks, so a pause of this process does not count against the peer. Thread-safe.
 /// </summary>
 /// <param name="carriesHeartbeats">Whether this is the peer's second link, which carries heartbeats.</param>
-internal sealed class SilenceWatch(bool carriesHeartbeats)
+internal sealed class SilenceDetector(bool carriesHeartbeats)
 {
     public const int TicksPerTimeout = 10;
 

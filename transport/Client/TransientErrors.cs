@@ -3,25 +3,25 @@ namespace DEngine;
 /// <summary>
 /// Identifies transient errors, after which the same request is worth retrying. A caller that needs a different set of errors should explain why.
 /// </summary>
-internal static class PassingErrors
+internal static class TransientErrors
 {
     /// <summary>The default delay before the next attempt.</summary>
-    public static TimeSpan Pause { get; } = TimeSpan.FromMilliseconds(250);
+    public static TimeSpan RetryDelay { get; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// Returns whether the error is transient for a read or a watch. An embedded node that has stopped stays not ready, so a retry loop with no other limit
     /// must check for that.
     /// </summary>
-    public static bool OfRead(Exception error) => error is DEngineException refusal && OfRead(refusal.Code);
+    public static bool IsTransientForRead(Exception error) => error is DEngineException refusal && IsTransientForRead(refusal.Code);
 
     /// <summary>Returns whether the error code of an HTTP response is transient for a read or a watch.</summary>
-    public static bool OfRead(string? code) => code is ErrorCodes.NoLeader or ErrorCodes.NotReady or ErrorCodes.Overloaded;
+    public static bool IsTransientForRead(string? code) => code is ErrorCodes.NoLeader or ErrorCodes.NotReady or ErrorCodes.Overloaded;
 
     /// <summary>
     /// Returns whether the error is transient for a read whose next attempt starts at the current revision again, so that a compaction error is transient too.
     /// </summary>
-    public static bool OfReadFromPresent(Exception error) => OfRead(error) || error is RevisionCompactedException;
+    public static bool IsTransientForCurrentRead(Exception error) => IsTransientForRead(error) || error is RevisionCompactedException;
 
     /// <summary>Returns whether the error is transient for a write that is safe to apply twice.</summary>
-    public static bool IsTransientForIdempotentWrite(Exception error) => OfRead(error) || error is UnknownOutcomeException;
+    public static bool IsTransientForIdempotentWrite(Exception error) => IsTransientForRead(error) || error is UnknownOutcomeException;
 }

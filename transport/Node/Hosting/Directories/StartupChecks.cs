@@ -12,13 +12,13 @@ namespace DEngine.Directories;
 /// Prevents a node from starting as an empty store where its operator expects data. Such a node would become ready, accept writes, and tell its clients that
 /// their keys do not exist. Unknown files, and files that are known not to be data, never prevent startup.
 /// </summary>
-internal static class StartChecks
+internal static class StartupChecks
 {
     /// <summary>Checks the parent and sibling directories. Call it before the data directory is created.</summary>
     /// <exception cref="UnusableDirectoryException">The data is next to the data directory instead of in it.</exception>
     public static void CheckSurroundings(string directory)
     {
-        if (ForeignData.FindHalfRecoverBeside(directory) is { } half) throw new UnusableDirectoryException(half);
+        if (ForeignData.FindInterruptedRecovery(directory) is { } half) throw new UnusableDirectoryException(half);
         if (Path.Exists(directory)) return;
         string root = Path.GetDirectoryName(directory)!;
         string? found = ForeignData.FindEtcdIn(root)

@@ -5,7 +5,7 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>Suggests the command that the user probably meant. It is never run in place of what was typed, because its arguments may differ.</summary>
-internal static class NearMisses
+internal static class CommandSuggestions
 {
     private const int TyposMax = 2;
 

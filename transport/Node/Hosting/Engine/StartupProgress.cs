@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>Tracks the progress of a node's startup, for health checks and the log. Thread-safe.</summary>
-internal sealed partial class StartProgress
+internal sealed partial class StartupProgress
 {
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
@@ -37,17 +37,17 @@ internal sealed partial class StartProgress
 
     /// <summary>Reports progress from the startup thread, at a point where the startup can be canceled.</summary>
     /// <exception cref="OperationCanceledException">The startup has been canceled.</exception>
-    public void Pass(StartStage stage, long done, long total)
+    public void ReportOrThrowIfCanceled(StartStage stage, long done, long total)
     {
         CancellationToken.ThrowIfCancellationRequested();
         Report(stage, done, total);
     }
 
-    public void OnApplying(long applied, long entries) => Pass(StartStage.AppliesLog, applied, entries);
+    public void OnApplying(long applied, long entries) => ReportOrThrowIfCanceled(StartStage.AppliesLog, applied, entries);
 
     /// <summary>Logs the progress every few seconds, until the result is disposed of.</summary>
     public IDisposable LogTo(ILoggerFactory loggers, uint node) =>
-        new Timer(_ => StillStarting(new ForgivingLoggers(loggers).CreateLogger(EngineLog.EngineCategory), node, Stage), null, LogInterval, LogInterval);
+        new Timer(_ => StillStarting(new SafeLoggerFactory(loggers).CreateLogger(EngineLog.EngineCategory), node, Stage), null, LogInterval, LogInterval);
 
     [LoggerMessage(490, LogLevel.Information, "[Node {Node}] Still starting: {Stage}")]
     private static partial void StillStarting(ILogger logger, uint node, string stage);

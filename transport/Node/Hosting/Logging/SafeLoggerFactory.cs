@@ -9,7 +9,7 @@ namespace DEngine.Engine;
 /// Wraps the application's loggers, which may throw or block. A message that cannot be written must not stop a node, delay it, or leave its shutdown
 /// incomplete. Control characters are escaped, because messages quote what callers and peers have sent.
 /// </summary>
-internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
+internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
 {
     /// <summary>
     /// How long a thread other than the node's own waits for its message to be written. A call that has returned has therefore logged its messages, unless the

@@ -9,7 +9,7 @@ namespace DEngine.Engine;
 /// Warms up the election and leader code. A follower has never run a leader's code, and would JIT-compile it while the cluster waits. So when a peer is first
 /// lost, the process uses the election timeout to have two in-memory nodes elect a leader and write. They share nothing with a real node.
 /// </summary>
-internal static class ElectionRehearsal
+internal static class ElectionWarmup
 {
     private const int StepsMax = 200;
 

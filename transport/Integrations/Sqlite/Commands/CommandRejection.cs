@@ -27,14 +27,14 @@ internal enum RejectionKind
 /// <param name="Kind">The reason.</param>
 /// <param name="Index">The log index of the command, by which a node finds its own exception in <see cref="RecentFailures"/>.</param>
 /// <param name="Detail">See <see cref="RejectionKind"/>.</param>
-internal sealed record Rejection(RejectionKind Kind, long Index, string Detail = "")
+internal sealed record CommandRejection(RejectionKind Kind, long Index, string Detail = "")
 {
     private const string MigrationAdvice = " The schema is unchanged. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.";
     private const string RejectedMigrationAdvice = " The schema is unchanged. The inner exception says what is not supported.";
 
     private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 
-    public static Rejection Of(long index, Exception failure) => failure switch
+    public static CommandRejection Of(long index, Exception failure) => failure switch
     {
         SqliteException sql => new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture)),
         RowCountException conflict => new(RejectionKind.RowCount, index, conflict.Step.ToString(CultureInfo.InvariantCulture)),

@@ -6,7 +6,7 @@ namespace DEngine.Engine;
 /// <summary>
 /// Identifies the current boot of the machine. Data that has been handed to the operating system survives the end of the process, but not the end of the boot.
 /// </summary>
-internal static class MachineRun
+internal static class MachineBoot
 {
     private const string LinuxBootIdPath = "/proc/sys/kernel/random/boot_id";
 

@@ -5,9 +5,9 @@ namespace DEngine.Events;
 /// <param name="FailedTimers">The number of timers that threw an exception.</param>
 /// <param name="FailedCallResults">The number of external call results on which a service threw an exception.</param>
 /// <param name="IsHeld">Whether this node is the leader and its handlers are paused.</param>
-internal sealed record ServiceTroubles(int StuckHandlers, int FailedTimers, int FailedCallResults, bool IsHeld)
+internal sealed record ServiceProblems(int StuckHandlers, int FailedTimers, int FailedCallResults, bool IsHeld)
 {
-    public static ServiceTroubles Of(NodeHandlers handlers) => new(
+    public static ServiceProblems Of(NodeHandlers handlers) => new(
         handlers.StuckEvents.Count() + handlers.StuckCalls.Count(),
         handlers.Machines.Sum(static machine => machine.Service.Published.FailedTimers.Count),
         handlers.Machines.Sum(static machine => machine.Service.Published.FailedResults.Count),

@@ -20,7 +20,7 @@ internal interface IArchiveFailure
 /// <param name="archive">The underlying archive. The caller keeps ownership of it.</param>
 /// <param name="warn">Receives the reason why the reader is waiting, when the wait begins and then periodically.</param>
 /// <param name="cancellationToken">A token that cancels a wait.</param>
-internal sealed class PatientArchive(IArchive archive, Action<string>? warn, CancellationToken cancellationToken) : IArchive
+internal sealed class RetryingArchive(IArchive archive, Action<string>? warn, CancellationToken cancellationToken) : IArchive
 {
     private const long WarningIntervalMs = 30_000;
 
@@ -76,7 +76,7 @@ internal sealed class PatientArchive(IArchive archive, Action<string>? warn, Can
         Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, PauseMin.Ticks, PauseMax.Ticks)), cancellationToken).GetAwaiter().GetResult();
     }
 
-    private sealed class Download(PatientArchive archive, Stream source) : ForwardStream(source)
+    private sealed class Download(RetryingArchive archive, Stream source) : ForwardStream(source)
     {
         public override int Read(Span<byte> buffer)
         {

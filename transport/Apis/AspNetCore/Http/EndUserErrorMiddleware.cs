@@ -1,7 +1,7 @@
 namespace DEngine.Server.Http;
 
 /// <summary>Middleware that logs an error in full, but tells the application's end user only what concerns their own request.</summary>
-internal sealed partial class VisitorErrors(ILogger logger, bool showsDetails)
+internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsDetails)
 {
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {

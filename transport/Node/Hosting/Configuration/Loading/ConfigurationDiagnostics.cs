@@ -6,7 +6,7 @@ internal readonly record struct ConfigurationOrigin(string Source, int? Line);
 /// <summary>
 /// Records the results of reading one configuration: where each field was set, which fields are unusable, and the errors and notices to report.
 /// </summary>
-internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
+internal sealed class ConfigurationDiagnostics(ConfigurationOrigin whole)
 {
     private readonly Dictionary<string, ConfigurationOrigin> _origins = new(StringComparer.Ordinal);
     private readonly HashSet<string> _broken = new(StringComparer.Ordinal);
@@ -32,7 +32,7 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
     public bool IsGiven(string path) => _origins.ContainsKey(path);
 
     /// <summary>Marks a field as unusable. It is then excluded from the checks across fields, so that one typo produces only one error.</summary>
-    public void Break(string path) => _broken.Add(path);
+    public void MarkUnusable(string path) => _broken.Add(path);
 
     /// <summary>Whether the field, or anything inside it, is unusable.</summary>
     public bool IsBroken(string path) =>

@@ -5,11 +5,11 @@ namespace DEngine.Engine;
 
 /// <summary>
 /// A marker file in a memory-backed file system, which exists until the machine shuts down or restarts. Linux has such a file system. On other systems, every
-/// process is treated as a new boot of the machine (<see cref="MachineRun"/>), so no marker is needed.
+/// process is treated as a new boot of the machine (<see cref="MachineBoot"/>), so no marker is needed.
 /// </summary>
 /// <param name="memory">The memory-backed directory.</param>
 /// <param name="owner">The identity of the data directory to which the marker refers.</param>
-internal sealed class MachineNote(string memory, NodeIdentity owner) : IMachineNote
+internal sealed class SharedMemoryMarker(string memory, NodeIdentity owner) : IMachineNote
 {
     /// <summary>The memory-backed directory on Linux.</summary>
     public const string Memory = "/dev/shm";

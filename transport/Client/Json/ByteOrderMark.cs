@@ -3,7 +3,7 @@ using System.Text;
 namespace DEngine;
 
 /// <summary>Handles the byte order mark with which a file declares its encoding.</summary>
-internal static class TextMark
+internal static class ByteOrderMark
 {
     /// <summary>Returns the text after the byte order mark, as UTF-8. Text without a mark is assumed to be UTF-8.</summary>
     /// <exception cref="DecoderFallbackException">The text has a UTF-16 byte order mark, but is not valid UTF-16.</exception>

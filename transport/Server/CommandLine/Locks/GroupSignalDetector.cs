@@ -9,7 +9,7 @@ namespace DEngine.Server.CommandLine.Locks;
 /// information. An idle <c>cat</c> process, the witness, therefore stays in the group with its signals blocked, and Linux shows which signals are pending for
 /// it.
 /// </summary>
-internal sealed class GroupWitness : IDisposable
+internal sealed class GroupSignalDetector : IDisposable
 {
     private const string Program = "/bin/cat", PendingField = "ShdPnd:";
 
@@ -25,7 +25,7 @@ internal sealed class GroupWitness : IDisposable
     /// <returns>The signals that were sent to the group and that <see cref="Take"/> has not consumed yet.</returns>
     public HashSet<int> Collect()
     {
-        string[] status = _witness is null ? [] : ProcessTree.UnlessGone(() => File.ReadAllLines($"/proc/{_witness.Id}/status"));
+        string[] status = _witness is null ? [] : ProcessTree.ReadOrEmpty(() => File.ReadAllLines($"/proc/{_witness.Id}/status"));
         string mask = Array.Find(status, line => line.StartsWith(PendingField, StringComparison.Ordinal))?[PendingField.Length..] ?? "0";
         ulong pending = ulong.Parse(mask, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         if (pending == 0) return _seen;

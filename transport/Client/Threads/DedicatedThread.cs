@@ -1,7 +1,7 @@
 namespace DEngine.Threads;
 
 /// <summary>Runs work on a dedicated thread. It is for work that may block, and that must start even if the thread pool is blocked.</summary>
-internal static class OwnThread
+internal static class DedicatedThread
 {
     public static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -10,7 +10,7 @@ internal static class OwnThread
     /// <summary>
     /// Runs work on the thread pool, and on a dedicated thread only if the pool is blocked. It is for work that is too frequent to get a thread each time.
     /// </summary>
-    public static async Call<T> RunUnlessPoolDoesAsync<T>(Func<T> work)
+    public static async Call<T> RunOnPoolOrThreadAsync<T>(Func<T> work)
     {
         var outcome = new CallSource<T>();
         int takers = 0;

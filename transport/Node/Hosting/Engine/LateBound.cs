@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Engine;
 
 /// <summary>A reference to a component that is created after one that calls it, because the two call each other. No call is made before both exist.</summary>
-internal sealed class Late<T>
+internal sealed class LateBound<T>
     where T : class
 {
     private T? _value;

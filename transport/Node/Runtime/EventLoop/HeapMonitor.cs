@@ -6,7 +6,7 @@ namespace DEngine.Runtime.EventLoop;
 /// Notifies a node when the heap has no space left for its state machines to grow. A state may take twice or twenty times the size of its snapshot, so only a
 /// full garbage collection can measure it. No collection is started unless a state machine may be large. Use it only on the event loop.
 /// </summary>
-internal sealed class HeapWatch(MachineManager machines)
+internal sealed class HeapMonitor(MachineManager machines)
 {
     /// <summary>
     /// The fraction at which the heap counts as full. It is above the fraction at which <see cref="SharedHeap"/> stops the store from growing, so that a full

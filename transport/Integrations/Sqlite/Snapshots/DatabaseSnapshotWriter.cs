@@ -10,7 +10,7 @@ namespace DEngine.Sqlite;
 /// Writes a database as SQL and rows, inside a read transaction. Rows are written in key order instead of as pages, so equal databases produce equal bytes
 /// regardless of their file layout.
 /// </summary>
-internal sealed class SnapshotWriter : IStateCapture
+internal sealed class DatabaseSnapshotWriter : IStateCapture
 {
     private const int PieceBytes = 64 << 10;
 
@@ -27,7 +27,7 @@ internal sealed class SnapshotWriter : IStateCapture
     /// <param name="directory">The database, or null for the initial state.</param>
     /// <param name="readers">The other readers of the database, or null if it is not open.</param>
     /// <param name="includesEverything">Whether to write a copy of this node's file, with its receipts, which replicas cannot compare.</param>
-    public SnapshotWriter(DatabaseDirectory? directory, ReaderSet? readers = null, bool includesEverything = false)
+    public DatabaseSnapshotWriter(DatabaseDirectory? directory, ReaderSet? readers = null, bool includesEverything = false)
     {
         _writer = new BinaryWriter(_buffer);
         _writer.Write(SnapshotFormat.Header);

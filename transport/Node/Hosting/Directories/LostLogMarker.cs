@@ -6,7 +6,7 @@ namespace DEngine.Engine;
 /// An empty marker file which records that another program has removed or replaced the open log. The file in its place may be a copy that looks intact but
 /// lacks votes and acknowledged entries, so no node may start on that directory again.
 /// </summary>
-internal static class LostLogNote
+internal static class LostLogMarker
 {
     public const string Name = "log-was-taken-away";
     public const string What = "Another program deleted, renamed or replaced a file of the log while the node was writing to it";
