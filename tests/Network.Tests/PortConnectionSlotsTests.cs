@@ -39,7 +39,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
         {
             _places.Take(socket);
             if (number == 2) _places.OnMember(socket, new NodeId(2));
-            if (number is 3 or 4) _places.OnGuest(socket);
+            if (number is 3 or 4) _places.OnNonMember(socket);
             if (number is 5 or 6) await _places.OnHealthCheckAsync(socket);
         }
 

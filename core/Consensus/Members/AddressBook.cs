@@ -23,7 +23,7 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
 {
     private const int GuestsMax = 32;
 
-    private readonly List<Guest> _guests = [];
+    private readonly List<NonMember> _guests = [];
     private PeerRoute[] _routes = [];
     private Membership? _members;
     private int _peerChanges;
@@ -64,11 +64,11 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
     private bool Remember(NodeId peer, string? hint, bool isFirst = false)
     {
         int at = _guests.FindIndex(guest => guest.Peer == peer);
-        Guest before = at < 0 ? default : _guests[at];
+        NonMember before = at < 0 ? default : _guests[at];
         hint ??= before.Hint;
         isFirst |= before.IsFirst && hint == before.Hint;
         if (at >= 0 || _guests.Count == GuestsMax) _guests.RemoveAt(Math.Max(at, 0));
-        _guests.Add(new Guest(peer, hint, isFirst, _now + guestTime));
+        _guests.Add(new NonMember(peer, hint, isFirst, _now + guestTime));
         return at < 0 || hint != before.Hint || isFirst != before.IsFirst;
     }
 
@@ -98,5 +98,5 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
         return new PeerRoute(peer, [.. addresses.OfType<string>().Distinct()]);
     }
 
-    private readonly record struct Guest(NodeId Peer, string? Hint, bool IsFirst, TimeSpan Until);
+    private readonly record struct NonMember(NodeId Peer, string? Hint, bool IsFirst, TimeSpan Until);
 }

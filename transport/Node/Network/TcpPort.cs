@@ -77,7 +77,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             static socket => ConnectionAuthentication.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionAuthentication.Of(socket)?.Use,
             count => heap is null || heap.Set(HeapUse.Connections, (long)count * TransportOptions.ConnectionBytes) <= 0 || options.IsConnectionsMaxExplicit)
         {
-            IsStranger = static socket => ConnectionAuthentication.Of(socket) is { IsStranger: true },
+            IsUnauthenticated = static socket => ConnectionAuthentication.Of(socket) is { IsUnauthenticated: true },
         };
         if (_clients?.StoreService is { } service) _deletedUsers = new DeletedUsers(service.Access, _places);
         heap?.MeasureConnections = () => (long)_places.Clients * TransportOptions.ConnectionBytes;
@@ -251,7 +251,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     /// <summary>Serves a connection. Returns true if the HTTP server has taken the socket over.</summary>
     private async Task<bool> ServeAsync(Socket socket, IPAddress source, bool isForClient)
     {
-        using var deadline = new CancellationTokenSource(isForClient || ConnectionAuthentication.Of(socket) is { IsStranger: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
+        using var deadline = new CancellationTokenSource(isForClient || ConnectionAuthentication.Of(socket) is { IsUnauthenticated: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
@@ -385,7 +385,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         login?.MarkAuthenticated();
         if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
-        else _places.OnGuest(socket);
+        else _places.OnNonMember(socket);
         return true;
     }
 

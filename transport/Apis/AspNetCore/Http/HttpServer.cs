@@ -75,7 +75,7 @@ internal sealed class HttpServer : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http1;
             if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(connection => etcd.ServeHttp2Async(connection, others), http1));
             listen.Use(http1 => JsonRejectionWriter.Around(http1, dispatcher.Counting));
-            listen.Use(http1 => StrangerHeads.Around(http1, new ByteBudget(StrangerHeads.BytesMax)));
+            listen.Use(http1 => UnauthenticatedHeaderLimit.Around(http1, new ByteBudget(UnauthenticatedHeaderLimit.BytesMax)));
         });
 
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);

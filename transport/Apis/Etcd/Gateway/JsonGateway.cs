@@ -160,7 +160,7 @@ internal sealed class JsonGateway
 
             // Resolving the caller marks the connection as authenticated if its token is valid.
             _ = Callers.OfEtcd(context, parts.Authentication);
-            return context.Features.Get<ConnectionAuthentication>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Authentication);
+            return context.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Authentication);
         }
     }
 }

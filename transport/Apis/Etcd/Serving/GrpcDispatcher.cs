@@ -76,7 +76,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Holder = _owners.Add(OwnerOf(context, isGrpc: method is not null), context.Weight, context.Holder);
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
-        if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
+        if (context.IsStranger && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
         if (method is not null && context.Connection.IsOnTrial && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
@@ -136,9 +136,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// </summary>
     private bool IsStranger(Slot call, bool isGrpc)
     {
-        if (!call.Connection.IsStranger) return false;
+        if (!call.Connection.IsUnauthenticated) return false;
         _ = CallerOf(call, isGrpc);
-        return call.Connection.IsStranger;
+        return call.Connection.IsUnauthenticated;
     }
 
     /// <summary>

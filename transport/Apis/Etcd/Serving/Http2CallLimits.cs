@@ -70,7 +70,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();
         private bool _hasKeepAlive;
 
-        public bool IsStranger => _login?.IsStranger == true;
+        public bool IsUnauthenticated => _login?.IsUnauthenticated == true;
 
         public Owner Owner => _login?.Owner ?? default;
 
@@ -83,7 +83,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// </summary>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
         /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
-        public bool TryBeginAsStranger(int weight, long nodeCallsMax) =>
+        public bool TryBeginUnauthenticated(int weight, long nodeCallsMax) =>
             room._strangers.Add(ref _strangerCalls.Value, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
 
         /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
@@ -94,7 +94,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <summary>Records that a call's response has been sent.</summary>
         /// <param name="context">The call.</param>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
-        /// <param name="isStranger">Whether the call was counted by <see cref="TryBeginAsStranger"/>.</param>
+        /// <param name="isStranger">Whether the call was counted by <see cref="TryBeginUnauthenticated"/>.</param>
         public void End(HttpContext context, int weight, bool isStranger)
         {
             // Trailers become available, even if there are none, once the client has ended its request.

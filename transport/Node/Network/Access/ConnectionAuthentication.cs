@@ -30,7 +30,7 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
     /// <summary>Whether authentication is enabled, and the connection has presented no valid credentials.</summary>
-    public bool IsStranger => !_isProven && access.IsEnabled;
+    public bool IsUnauthenticated => !_isProven && access.IsEnabled;
 
     /// <summary>Whether the connection is served provisionally in a spare slot until it identifies its user, because all client slots were in use.</summary>
     public bool IsProvisional => _isOnTrial;

@@ -61,7 +61,7 @@ internal sealed partial class ClientConnection
     /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
     public ConnectionAuthentication? Login { get; init; }
 
-    private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsStranger: true };
+    private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsUnauthenticated: true };
 
     public Caller Caller
     {

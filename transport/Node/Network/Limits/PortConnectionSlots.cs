@@ -42,7 +42,7 @@ internal sealed class PortConnectionSlots(
     /// Returns whether a connection is unauthenticated although authentication is required. Such a connection keeps a client slot only until another connection
     /// needs it.
     /// </summary>
-    public Func<Socket, bool> IsStranger { get; init; } = static _ => false;
+    public Func<Socket, bool> IsUnauthenticated { get; init; } = static _ => false;
 
     /// <summary>How long a connection has to authenticate before it may be evicted for being unauthenticated.</summary>
     public TimeSpan LoginTime { get; init; } = TimeSpan.FromSeconds(3);
@@ -54,7 +54,7 @@ internal sealed class PortConnectionSlots(
     /// <summary>Assigns a slot to a connection that has been accepted. Returns false if it got only a spare slot.</summary>
     public bool Take(Socket socket)
     {
-        if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsStranger)) return true;
+        if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsUnauthenticated)) return true;
         _undecided.Take(socket);
         return false;
     }
@@ -66,7 +66,7 @@ internal sealed class PortConnectionSlots(
     public bool TryAdmit(Socket socket)
     {
         if (socket.SafeHandle.IsClosed) return false;
-        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, LoginTime, IsStranger) && !_clients.TryTakeFromLargest(socket)) return false;
+        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, LoginTime, IsUnauthenticated) && !_clients.TryTakeFromLargest(socket)) return false;
         _undecided.Release(socket);
         return true;
     }
@@ -96,7 +96,7 @@ internal sealed class PortConnectionSlots(
     public Task<bool> OnHealthCheckAsync(Socket socket) => _checks.TakeFromAsync(_undecided, socket);
 
     /// <summary>Gives a slot to a non-member node, which may be about to join. If it already has a client slot, it keeps that one.</summary>
-    public void OnGuest(Socket socket)
+    public void OnNonMember(Socket socket)
     {
         if (_undecided.Release(socket)) _guests.Take(socket);
     }
