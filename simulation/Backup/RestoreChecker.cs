@@ -51,7 +51,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
 
         if (!meetsOld) return;
         cluster.Meet(odd, world.Nodes[odd].Copy());
-        world.Contents.Reach(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
+        world.Contents.RecordMax(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
     });
 
     /// <summary>

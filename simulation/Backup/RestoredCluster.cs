@@ -47,12 +47,12 @@ internal sealed class RestoredCluster
     /// <param name="backup">The backup from which the new cluster starts.</param>
     /// <param name="random">The random stream for the new cluster.</param>
     /// <param name="oldBooks">The tracker of the old cluster's application state machine, or null if there is none.</param>
-    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineBooks? oldBooks = null)
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, StateMachineChecker? oldBooks = null)
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileChecker.Verify(backup, ref _random);
         LevelChecker.JudgeBackup(backup.Bytes, backup.Entries[^1]);
-        _plan = PlainPlan.Beside(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
+        _plan = PlainPlan.CreateOtherCluster(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
 
@@ -121,7 +121,7 @@ internal sealed class RestoredCluster
     {
         Start(position);
         SimulatedNode started = _world.Nodes[position];
-        bool IsRunning() => started.OwnReplica?.IsRunning != false && started.Node?.Machines?.Set.Find(OwnMachine.PartnerName)?.IsRunning != false;
+        bool IsRunning() => started.OwnReplica?.IsRunning != false && started.Node?.Machines?.Set.Find(MachineDefinition.PartnerName)?.IsRunning != false;
         if (!IsRunning() && !_world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 100), IsRunning))
             throw new ViolationException($"BAK {started.Id} is restored, and its state machine does not come to run: {Phases.Describe(_world)}");
 

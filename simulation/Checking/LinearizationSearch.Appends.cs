@@ -5,7 +5,7 @@ internal sealed partial class LinearizationSearch
 {
     // Maps a value that a read observed to the classes of optional overwrites whose result can grow into that value.
     private readonly Dictionary<int, int[]> _overwritesFor = [];
-    private Lookouts? _lookouts;
+    private ObserverCounts? _lookouts;
     private int[] _classOfText = [];
 
     // The most urgent read: the one that completes first, among the reads that may be placed next and the first read after them. -1 if no read is left.
@@ -13,7 +13,7 @@ internal sealed partial class LinearizationSearch
 
     private void PrepareAppends()
     {
-        _lookouts = new Lookouts(_values);
+        _lookouts = new ObserverCounts(_values);
         foreach (SearchStep step in _required)
         {
             if (step.Kind is StepKind.Read or StepKind.Cas)

@@ -37,6 +37,6 @@ internal static class BitFlipsCommand
         foreach (RunResult failure in totals.Failures.Take(FailuresShown)) output.WriteLine(failure);
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");
         totals.Write(output);
-        return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.No;
+        return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.CheckFailed;
     }
 }

@@ -82,25 +82,25 @@ internal static class CheckCommand
         catch (HistoryFormatException e)
         {
             error.WriteLine($"{name}:{e.LineNumber}: {e.Reason}");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             error.WriteLine($"{name}: {e.Message}");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
 
         // An empty history must not pass, or a recorder that wrote nothing would look like a correct system.
         if (history.Operations.Count == 0)
         {
             error.WriteLine($"{name}: the history contains no operations, so there is nothing to check");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
 
         if (LinearizabilityChecker.FindForeign(history, model) is { } foreign)
         {
             error.WriteLine($"{name}: {foreign} is not supported by the model {modelName}");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
 
         if (history.Operations.All(operation => operation.Key.Length == 0))
@@ -109,7 +109,7 @@ internal static class CheckCommand
         var options = new LinearizabilityOptions { ConfigurationsMax = configurationsMax };
         LinearizabilityResult result = LinearizabilityChecker.Check(history, model, options);
         output.WriteLine(asJson ? ToJson(result, modelName) : ToText(result));
-        return result.Verdict == Verdict.Linearizable ? ExitCodes.Done : ExitCodes.No;
+        return result.Verdict == Verdict.Linearizable ? ExitCodes.Done : ExitCodes.CheckFailed;
     }
 
     private static string ToText(LinearizabilityResult result) =>

@@ -7,8 +7,8 @@ internal static class ExitCodes
     public const int Done = 0;
 
     /// <summary>A check did not pass: it found a violation, or could not prove anything.</summary>
-    public const int No = 1;
+    public const int CheckFailed = 1;
 
     /// <summary>The arguments are invalid, or a file cannot be read or parsed.</summary>
-    public const int WrongUse = 2;
+    public const int UsageError = 2;
 }

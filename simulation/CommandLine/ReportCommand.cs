@@ -52,7 +52,7 @@ internal static class ReportCommand
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
             error.WriteLine(e.Message);
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
     }
 
@@ -60,13 +60,13 @@ internal static class ReportCommand
     {
         RunResult result = Report.Write(RunPlan.Draw(seed), page);
         output.WriteLine(result);
-        return result.IsFailure ? ExitCodes.No : ExitCodes.Done;
+        return result.IsFailure ? ExitCodes.CheckFailed : ExitCodes.Done;
     }
 
     private static int OfScenario(string name, string text, TextWriter page, TextWriter output)
     {
         Scenarios.ScenarioResult result = Report.Write(name, text, page);
         output.WriteLine(result);
-        return result.IsAsExpected ? ExitCodes.Done : ExitCodes.No;
+        return result.IsAsExpected ? ExitCodes.Done : ExitCodes.CheckFailed;
     }
 }

@@ -79,10 +79,10 @@ internal static class RunCommand
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 error.WriteLine($"{historyPath}: {e.Message}");
-                return ExitCodes.WrongUse;
+                return ExitCodes.UsageError;
             }
         }
 
-        return result.IsFailure ? ExitCodes.No : ExitCodes.Done;
+        return result.IsFailure ? ExitCodes.CheckFailed : ExitCodes.Done;
     }
 }

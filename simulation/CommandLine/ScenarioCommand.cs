@@ -33,12 +33,12 @@ internal static class ScenarioCommand
             {
                 ScenarioResult result = ScenarioRunner.Run(file, File.ReadAllText(file), isTraced ? output : null);
                 output.WriteLine(result);
-                if (!result.IsAsExpected) code = Math.Max(code, ExitCodes.No);
+                if (!result.IsAsExpected) code = Math.Max(code, ExitCodes.CheckFailed);
             }
             catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
             {
                 error.WriteLine(e.Message);
-                code = ExitCodes.WrongUse;
+                code = ExitCodes.UsageError;
             }
         }
 

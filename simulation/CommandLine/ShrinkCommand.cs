@@ -46,7 +46,7 @@ internal static class ShrinkCommand
         if (!result.Failure.IsFailure)
         {
             error.WriteLine($"seed {seed} does not fail; there is nothing to shrink");
-            return ExitCodes.No;
+            return ExitCodes.CheckFailed;
         }
 
         try
@@ -56,7 +56,7 @@ internal static class ShrinkCommand
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             error.WriteLine($"{file}: {e.Message}");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
 
         output.WriteLine(result.Failure);

@@ -29,12 +29,12 @@ internal static class SimulatorCommand
         if (args.Contains(""))
         {
             error.WriteLine("An argument is empty. If it comes from a shell variable, check that the variable is set.");
-            return ExitCodes.WrongUse;
+            return ExitCodes.UsageError;
         }
 
         // The parser library returns 1 for a usage error, but here 1 means that a check did not pass.
         bool wrong = parsed.Action is ParseErrorAction;
         int code = parsed.Invoke(new InvocationConfiguration { Output = output, Error = error });
-        return wrong ? ExitCodes.WrongUse : code;
+        return wrong ? ExitCodes.UsageError : code;
     }
 }

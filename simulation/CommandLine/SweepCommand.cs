@@ -54,7 +54,7 @@ internal static class SweepCommand
                 OnlyDurableMachines = parsed.GetValue(durable),
                 OnlyArchives = parsed.GetValue(archives),
                 OnlyLostVolumes = parsed.GetValue(lostVolumes),
-                Contents = parsed.GetValue(contents) || parsed.GetValue(coverage) || corpusPath is not null ? new SweepContents() : null,
+                Contents = parsed.GetValue(contents) || parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), parsed.GetValue(shrink), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
@@ -62,15 +62,15 @@ internal static class SweepCommand
                 parsed.InvocationConfiguration.Error.WriteLine(
                     "No seed was run: --joining, --witnesses, --hardships, --services, --durable-machines, --archives or --lost-volumes excluded every seed "
                     + "in the range. Specify a larger range with --seeds.");
-                return ExitCodes.WrongUse;
+                return ExitCodes.UsageError;
             }
 
-            return corpusPath is null || TryWriteCorpus(totals.Contents!, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
+            return corpusPath is null || TryWriteCorpus(totals.Contents!, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.UsageError;
         });
         return command;
     }
 
-    private static bool TryWriteCorpus(SweepContents contents, string corpusPath, InvocationConfiguration console)
+    private static bool TryWriteCorpus(SweepCoverage contents, string corpusPath, InvocationConfiguration console)
     {
         try
         {
@@ -105,7 +105,7 @@ internal static class SweepCommand
         output.WriteLine(totals.Excuses);
         if (totals.Runs > 0) output.WriteLine(totals.Slowest);
         output.WriteLine(totals.Summary(elapsed, jobs));
-        return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.No;
+        return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.CheckFailed;
     }
 
     private static void SweepWithBar(SeedRange range, int jobs, bool stopAtFirst, SweepTotals totals) =>

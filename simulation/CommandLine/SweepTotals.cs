@@ -42,7 +42,7 @@ internal sealed class SweepTotals
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
     /// <summary>The coverage statistics, or null if they are not collected.</summary>
-    public SweepContents? Contents { get; init; }
+    public SweepCoverage? Contents { get; init; }
 
     public string Excuses => "runs with a tolerated failure: " + string.Join(", ", _excuses
         .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))

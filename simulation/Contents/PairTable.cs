@@ -13,7 +13,7 @@ internal sealed class PairTable(string title, (string Name, Quantity Quantity, i
         where _runs[one, other] == 0
         select $"{rows[one].Name} and {rows[other].Name}";
 
-    public void Add(RunContents run)
+    public void Add(RunCoverage run)
     {
         int[] had = [.. Enumerable.Range(0, rows.Length).Where(row => run[rows[row].Quantity] >= rows[row].Least)];
         foreach (int one in had)

@@ -83,7 +83,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
     /// Returns true if the leader is postponing this follower's repair. Only a full state transfer would repair the follower, which stores no entries during a
     /// transfer, and the quorum needs it while another voter is down. Meanwhile the follower stores every entry, but applies none.
     /// </summary>
-    public bool IsRepairPutOff(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && LacksWhatNoPeerHas(node)
+    public bool IsRepairPostponed(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && LacksWhatNoPeerHas(node)
         && world.Members.IsQuorum(voter => voter != node.Id) && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
 
     /// <summary>Returns true if the node knows that it has lost a value that every other running member either does not have or has lost too.</summary>

@@ -25,10 +25,10 @@ internal sealed class WrongStateExcuse(SimulatedWorld world)
     public bool ExcusesUndecided() => world.Excuses.Take(Excuse.WrongStateSpread, LacksRightMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
-        && (node.HasGoneWrong || node.Aftermath == Aftermath.Down);
+        && (node.HasDiverged || node.Aftermath == Aftermath.Down);
 
     private bool IsRight(Member voter, Membership members) =>
-        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasGoneWrong: false, IsBroken: false, Aftermath: not Aftermath.Down } node
+        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasDiverged: false, IsBroken: false, Aftermath: not Aftermath.Down } node
         && node.Node is not { Raft.IsAbandoned: true };
 
     private SimulatedNode NodeOf(Member member) => world.Nodes[(int)member.Id.Value - 1];

@@ -8,7 +8,7 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Hardships;
 
 /// <summary>A simulated operator who sees only each node's <see cref="Advice"/>, and takes only the recommended steps.</summary>
-internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptValues values)
+internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, AcknowledgedValues values)
 {
     private const string Deleted = "asked to delete keys and compact";
     private const int DeletionsBeforeReplacing = 3;

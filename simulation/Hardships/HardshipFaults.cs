@@ -37,7 +37,7 @@ internal sealed class HardshipFaults(SimulatedWorld world, RunPlan plan)
     {
         int any = (int)_random.Next(plan.NodeCount), node = _random.Chance(0.4) ? world.LeaderOr(any) : any;
         TimeSpan duration = _random.Between(TimeSpan.FromMilliseconds(1), Timeout * 2);
-        world.Carry(_random.Next(7) switch
+        world.PerformUnrecorded(_random.Next(7) switch
         {
             0 => new CrashStep(node, Unsynced.Stays, duration),
             1 => new CrashStep(node, Unsynced.Shuffled, duration),

@@ -30,7 +30,7 @@ internal sealed class HardshipRun
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly KeptValues _values;
+    private readonly AcknowledgedValues _values;
     private readonly AdvisedOperator _operator;
     private readonly MemberFaults _members;
     private DeterministicRandom _random;
@@ -39,7 +39,7 @@ internal sealed class HardshipRun
     public HardshipRun(SimulatedWorld world, RunPlan plan)
     {
         (_world, _plan) = (world, plan);
-        _values = new KeptValues(world, plan);
+        _values = new AcknowledgedValues(world, plan);
         _operator = new AdvisedOperator(world, plan, _values);
         _members = new MemberFaults(world, plan);
         _random = new Draws(plan.Seed).Of(Concern.Hardship, 2);
@@ -124,7 +124,7 @@ internal sealed class HardshipRun
     /// <summary>Keeps writing while the operator does nothing. This lasts longer than the quorum may stall, so that no repair can hide a stall.</summary>
     private void WriteWithoutOperator(QuorumProgressChecker progress)
     {
-        _world.Contents.Reach(Quantity.UnattendedFaultPairs, 1);
+        _world.Contents.RecordMax(Quantity.UnattendedFaultPairs, 1);
         for (TimeSpan end = _world.Queue.Now + (Timeout * 15); _world.Queue.Now < end; Wait(Timeout))
         {
             DisarmIfCalm();

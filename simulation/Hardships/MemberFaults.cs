@@ -36,7 +36,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
         if ((Down = Select()) is null) return;
         Down.Aftermath = Aftermath.Down;
         Down.Crash(_random.Chance(0.5) ? Unsynced.Stays : Unsynced.Lost);
-        world.Contents.Reach(Quantity.MembersKeptDown, 1);
+        world.Contents.RecordMax(Quantity.MembersKeptDown, 1);
     }
 
     public void BringBack()
@@ -53,7 +53,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
         long before = node.DamageCount;
         if (node.Pages is null) CorruptSnapshots(node);
         else CorruptValues(node);
-        if (node.DamageCount > before) world.Contents.Reach(Quantity.CorruptedMembers, 1);
+        if (node.DamageCount > before) world.Contents.RecordMax(Quantity.CorruptedMembers, 1);
     }
 
     private void CorruptValues(SimulatedNode node)
@@ -61,7 +61,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
         bool hasBadSectors = _random.Chance(0.5);
         for (int left = 1 << (int)_random.Next(6); left > 0; left--)
         {
-            if (hasBadSectors) node.Wear(_random.Next(int.MaxValue), CorruptedBytes);
+            if (hasBadSectors) node.AddBadSector(_random.Next(int.MaxValue), CorruptedBytes);
             else node.CorruptSyncedData(_random.Next(int.MaxValue), CorruptedBytes, isInValue: true);
         }
     }

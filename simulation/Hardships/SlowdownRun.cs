@@ -30,7 +30,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     private const double RecoveredRateMin = 0.5;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);
-    private static readonly byte[] Prefix = NamePrefix.Of(OwnMachine.Name);
+    private static readonly byte[] Prefix = NamePrefix.Of(MachineDefinition.Name);
 
     /// <summary>The load to send. Only a new cluster has the feature level for batches.</summary>
     private readonly SlowdownTraffic _traffic = plan.IsForming ? SlowdownTraffic.Of(plan.Seed) : SlowdownTraffic.Of(plan.Seed) with { BatchSize = 1 };
@@ -177,7 +177,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 
     private void CheckBacklog(int limit)
     {
-        world.Contents.Reach(Quantity.CommandBacklog, _largestBacklog);
+        world.Contents.RecordMax(Quantity.CommandBacklog, _largestBacklog);
         if (_largestBacklog > limit) throw new ViolationException($"SLOW the leader had a backlog of {_largestBacklog} commands, and the limit is {limit}");
     }
 

@@ -19,8 +19,8 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {
-    private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryPast> _lives = [];
-    private readonly List<DirectoryPast>[,] _heard = new List<DirectoryPast>[nodeCount, nodeCount];
+    private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryIncarnation> _lives = [];
+    private readonly List<DirectoryIncarnation>[,] _heard = new List<DirectoryIncarnation>[nodeCount, nodeCount];
     private readonly int[,] _told = new int[nodeCount, nodeCount];
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// <param name="truth">The simulator's knowledge of the node's directory.</param>
     /// <param name="incarnation">The node's own identifier for the incarnation.</param>
     /// <param name="losses">The number of times that the node's disk has lost data.</param>
-    public DirectoryPast OnStarted(int position, DirectoryTruth truth, Incarnation incarnation, int losses)
+    public DirectoryIncarnation OnStarted(int position, DirectoryTruth truth, Incarnation incarnation, int losses)
     {
         for (int speaker = 0; speaker < nodeCount; speaker++)
         {
@@ -44,10 +44,10 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         }
 
         _toldOff[position] = 0;
-        var life = new DirectoryPast(truth.Identity, incarnation, truth.Past)
+        var life = new DirectoryIncarnation(truth.Identity, incarnation, truth.Past)
         {
-            IsOlderImage = truth.IsOlderImage,
-            IsEstranged = truth.Home.Checker != checker,
+            IsStaleCopy = truth.IsStaleCopy,
+            IsFromOtherCluster = truth.Home.Checker != checker,
             Losses = losses,
         };
         _lives[(truth.Identity, incarnation)] = life;
@@ -63,7 +63,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         int listener = node.Position;
         if (frame.Sender.Life is not { } life) return null;
-        List<DirectoryPast> heard = _heard[listener, speaker] ??= [];
+        List<DirectoryIncarnation> heard = _heard[listener, speaker] ??= [];
         if (heard.Count == 0 || heard[^1] != life) heard.Add(life);
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
         string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, life, kind);
@@ -109,7 +109,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// <summary>Checks that a node may serve the linearizable or lease read to which it is responding.</summary>
     public void OnServed(SimulatedNode node)
     {
-        if (node.IsEstranged) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
+        if (node.HasForeignDirectory) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
         if (_toldOff[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayMean(node.Id, node.Identity, count - 1)))
             throw new ViolationException($"IDN {node.Id} serves more than an eventual read, and has been told that its directory is not the member's");
     }
@@ -122,17 +122,17 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="life"/> or in any later
     /// one.
     /// </summary>
-    public bool Knows(Member? named, DirectoryPast life) =>
-        named is { } member && member.Identity == life.Directory && _lives.TryGetValue((member.Identity, member.Incarnation), out DirectoryPast? known)
+    public bool Knows(Member? named, DirectoryIncarnation life) =>
+        named is { } member && member.Identity == life.Directory && _lives.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
         && !life.Continues(known);
 
-    private string? FindReason(SimulatedNode node, List<DirectoryPast> heard, NodeId speaker, in DirectoryStamp said, DirectoryPast life, MessageKind kind)
+    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> heard, NodeId speaker, in DirectoryStamp said, DirectoryIncarnation life, MessageKind kind)
     {
         Membership members = node.Node!.Raft.Membership;
 
         // A new directory does not claim to belong to any history, wherever it comes from.
-        if (life.IsEstranged != node.IsEstranged) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
-        if (life.IsOlderImage && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on an older image of its directory";
+        if (life.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
+        if (life.IsStaleCopy && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on an older image of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
         bool isOther = IsAnswer(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
@@ -140,7 +140,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         return isOther ? "runs on another directory than the members know" : null;
     }
 
-    private static bool HasHeardLater(List<DirectoryPast> heard, DirectoryPast life) =>
+    private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation life) =>
         heard.Exists(other => other.Directory == life.Directory && !life.Continues(other));
 
     private static bool IsAnswer(MessageKind kind) =>
@@ -155,7 +155,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         NodeIdentity known = notice.Known;
         if (known != node.Identity) return !known.IsNone && !IsKnown(node.Id, node.Identity) && IsKnown(node.Id, known);
-        return _lives.TryGetValue((known, notice.Life), out DirectoryPast? life) && !node.Truth.Past!.Continues(life);
+        return _lives.TryGetValue((known, notice.Life), out DirectoryIncarnation? life) && !node.Truth.Past!.Continues(life);
     }
 
     /// <summary>Returns true if the node may use this directory according to a configuration that is in effect somewhere, or may still take effect.</summary>

@@ -22,13 +22,13 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>Checks a node after it has processed an event.</summary>
     public void Look(SimulatedNode node)
     {
-        if (_isToGoWrong && node.HasGoneWrong) _wasWrong[node.Position] = true;
+        if (_isToGoWrong && node.HasDiverged) _wasWrong[node.Position] = true;
         if (node.Node is { DoubtIndex: > 0 } running && running.Gate.Admits(Protocol.Messages.ReadConsistency.Eventual, node.Now))
             throw new ViolationException($"DIG {node.Id} shows its state to callers' threads although it differs from another node at entry {running.DoubtIndex}");
     }
 
     /// <summary>Called when a node finds that its digest differs from another node's. The node serves nothing until the mismatch is resolved.</summary>
-    public void OnDoubt(SimulatedNode node)
+    public void OnDigestMismatch(SimulatedNode node)
     {
         if (!_isToGoWrong) throw new ViolationException($"DIG {node.Id} doubts its state although nothing has gone wrong anywhere");
     }
@@ -44,13 +44,13 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// single peer (M2), so it keeps running and serves nothing.
     /// </summary>
     public static bool StaysInDoubt(SimulatedNode node) =>
-        node is { HasGoneWrong: true, Node: { DoubtIndex: > 0, Raft.Membership.Voters: [var only] } } && only != node.Id;
+        node is { HasDiverged: true, Node: { DoubtIndex: > 0, Raft.Membership.Voters: [var only] } } && only != node.Id;
 
     /// <summary>Checks a node that stops because it considers its state incorrect.</summary>
     public void OnStopped(SimulatedNode node, string reason)
     {
-        _wasWrong[node.Position] |= node.HasGoneWrong;
-        if (!node.HasGoneWrong && !cluster.Excuses.WrongStates.ExcusesStop(node))
+        _wasWrong[node.Position] |= node.HasDiverged;
+        if (!node.HasDiverged && !cluster.Excuses.WrongStates.ExcusesStop(node))
             throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
     }
 
@@ -64,8 +64,8 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running || StaysInDoubt(node)) continue;
-            if ((node.HasGoneWrong || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
-            if (node.HasGoneWrong) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
+            if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
+            if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} still doubts its state at entry {running.DoubtIndex} although a majority is right");
         }
     }

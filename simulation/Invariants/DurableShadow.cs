@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committedWith)
 {
     private readonly List<LogPosition> _log = [];
-    private readonly Queue<Submitted> _underWay = new();
+    private readonly Queue<Submitted> _inProgress = new();
     private readonly HashSet<LogPosition> _lost = [];
     private readonly HashSet<LogPosition> _owed = [];
     private readonly HashSet<LogPosition> _regained = [];
@@ -43,7 +43,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public int Losses { get; private set; }
 
     /// <summary>Whether a write is in progress, or was in progress when the process ended. Such a write may be torn.</summary>
-    public bool IsWriting => _underWay.Count > 0;
+    public bool IsWriting => _inProgress.Count > 0;
 
     /// <summary>All entries that the disk holds, from index 1: those in the snapshot, and those in the log after it.</summary>
     public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? Committed[..(int)_snapshot.Index] : [.. Committed[..(int)(_first - 1)], .. _log];
@@ -63,10 +63,10 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
 
     /// <summary>Whether a fault has removed a snapshot since the last startup.</summary>
-    public bool IsSnapshotTaken { get; set; }
+    public bool WasSnapshotRemoved { get; set; }
 
     /// <summary>The index up to which the node's acknowledgments rely on a snapshot.</summary>
-    public long RestsOn => _vouchedIndex;
+    public long SnapshotBackedIndex => _vouchedIndex;
 
     public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
 
@@ -108,7 +108,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     private void Take(DurableShadow other)
     {
         _log.AddRange(other._log);
-        foreach (Submitted submitted in other._underWay) _underWay.Enqueue(submitted);
+        foreach (Submitted submitted in other._inProgress) _inProgress.Enqueue(submitted);
         _lost.UnionWith(other._lost);
         _owed.Clear();
         _owed.UnionWith(other._owed);
@@ -128,7 +128,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     {
         Losses++;
         _lost.UnionWith(Log);
-        _underWay.Clear();
+        _inProgress.Clear();
         _log.Clear();
         _first = 1;
         (_snapshot, _vouchedIndex, _contradicted) = (default, 0, default);
@@ -172,7 +172,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public void OnSubmitted(PersistBatch batch, RaftLog log)
     {
         LogPosition[] entries = batch.Fills.Count > 0 ? Filled(batch, log) : Positions(batch);
-        _underWay.Enqueue(new Submitted(batch.Ticket, batch.HardState, batch.TruncateFrom, entries, batch.Recovery == RecoveryReason.None));
+        _inProgress.Enqueue(new Submitted(batch.Ticket, batch.HardState, batch.TruncateFrom, entries, batch.Recovery == RecoveryReason.None));
     }
 
     /// <summary>
@@ -189,9 +189,9 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// <summary>Records that the storage has reported everything up to <paramref name="ticket"/> as durable.</summary>
     public void OnDurable(long ticket)
     {
-        while (_underWay.TryPeek(out Submitted? next) && next.Ticket <= ticket)
+        while (_inProgress.TryPeek(out Submitted? next) && next.Ticket <= ticket)
         {
-            _underWay.Dequeue();
+            _inProgress.Dequeue();
             if (next.TruncateFrom is { } from) Cut(from);
             foreach (LogPosition position in next.Entries)
             {
@@ -241,15 +241,15 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
 
         // The process may have ended while it was setting corrupted data aside, and the loss is recorded before that. Alternatively, a power loss may have
         // removed the log's record of the snapshot.
-        bool cannotKnow = IsSnapshotTaken && recovery.Storage.Recovery == RecoveryReason.UnsyncedLost;
+        bool cannotKnow = WasSnapshotRemoved && recovery.Storage.Recovery == RecoveryReason.UnsyncedLost;
         if (reached < _vouchedIndex && !cannotKnow && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
             throw new ViolationException($"DUR {node} lost its snapshot up to {_vouchedIndex}; recovered {recovery.Snapshot}");
-        IsLossAccepted = IsSnapshotTaken = false;
+        IsLossAccepted = WasSnapshotRemoved = false;
         _regained.Clear();
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {
             JudgeLog(node, recovery);
-            if (SaysRecovering && _log.Count == 0 && _underWay.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) JudgeReturn(node, recovery);
+            if (SaysRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) JudgeReturn(node, recovery);
             else if (_hasStarted) JudgeOrder(node, recovery);
             IsIncomplete = false;
             SaysRecovering = false;
@@ -266,7 +266,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
 
         // Whatever a disk holds at its node's first startup was supplied to it, so the write order is checked only from the second startup.
         _hasStarted = true;
-        _underWay.Clear();
+        _inProgress.Clear();
         _log.Clear();
         RaftLog log = recovery.Log;
         _first = log.FirstIndex;
@@ -312,7 +312,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </summary>
     private bool IsReplaced(long index, RaftLog found)
     {
-        foreach (Submitted submitted in _underWay)
+        foreach (Submitted submitted in _inProgress)
         {
             if (Array.Exists(submitted.Entries, entry => entry.Index == index && found.Contains(entry))) return true;
         }
@@ -333,7 +333,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         var log = new List<LogPosition>(_log);
         long first = _first;
         bool isPrefix = IsSame(found, log, first);
-        foreach (Submitted submitted in _underWay)
+        foreach (Submitted submitted in _inProgress)
         {
             if (isPrefix) return;
             if (submitted.TruncateFrom is { } from) CutFrom(log, first, from);
@@ -371,7 +371,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     private long ReplacedFrom()
     {
         long from = long.MaxValue;
-        foreach (Submitted submitted in _underWay) from = Math.Min(from, submitted.TruncateFrom ?? from);
+        foreach (Submitted submitted in _inProgress) from = Math.Min(from, submitted.TruncateFrom ?? from);
         return from;
     }
 

@@ -43,7 +43,7 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
         double explained = (EntriesPerCause * (now.Causes - _seen.Causes)) + ((now.At - _seen.At) / plan.Node.Raft.HeartbeatInterval);
         _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _seen.Entries;
         _seen = now;
-        world.Contents.Reach(Quantity.UnexplainedEntries, (long)_unexplained);
+        world.Contents.RecordMax(Quantity.UnexplainedEntries, (long)_unexplained);
         if (_unexplained > UnexplainedMax)
             throw new ViolationException($"SPIN the log has {now.Entries} entries, and no operation, timer or heartbeat explains the last {_unexplained:0}");
     }

@@ -50,7 +50,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public void OnStartRejected(SimulatedNode node, string message)
     {
-        FeatureLevel needed = node.IsEstranged ? FeatureLevel.Newest : Highest;
+        FeatureLevel needed = node.HasForeignDirectory ? FeatureLevel.Newest : Highest;
         if (node.Program.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))
             throw new ViolationException($"LVL {node.Id} knows level {node.Program.Level}, its data is of {needed} at most, and it does not start: {message}");
         _reported.Add(node.Id);

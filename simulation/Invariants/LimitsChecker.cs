@@ -24,7 +24,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     private const int RecordMarginBytes = 1024;
 
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
-    private readonly Reign[] _reigns = new Reign[plan.NodeCount];
+    private readonly RoundCountingPeriod[] _reigns = new RoundCountingPeriod[plan.NodeCount];
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
     private long _longestEntry;
 
@@ -125,11 +125,11 @@ internal sealed class LimitsChecker(RunPlan plan)
     }
 
     /// <summary>Checks the number of rounds that wait for confirmation.</summary>
-    private void HoldRounds(Node node, ref Reign reign)
+    private void HoldRounds(Node node, ref RoundCountingPeriod reign)
     {
         RaftNode raft = node.Raft;
         if (reign.Node != node || reign.Term != raft.Term || reign.Membership != raft.MembershipIndex)
-            reign = new Reign(node, raft.Term, raft.MembershipIndex, raft.Round);
+            reign = new RoundCountingPeriod(node, raft.Term, raft.MembershipIndex, raft.Round);
         long max = _roundsMax[(int)node.Id.Value - 1];
         if (raft.Round - reign.Confirmed <= max) return;
         reign = reign with { Confirmed = Math.Max(raft.ConfirmedRound, reign.Confirmed) };
@@ -151,7 +151,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <param name="Term">The leader's term.</param>
     /// <param name="Membership">The index of the membership entry.</param>
     /// <param name="Confirmed">A round that is known to be confirmed, or the round at which counting began.</param>
-    private readonly record struct Reign(Node? Node, long Term, long Membership, long Confirmed);
+    private readonly record struct RoundCountingPeriod(Node? Node, long Term, long Membership, long Confirmed);
 
     private struct Pace
     {

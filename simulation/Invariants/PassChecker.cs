@@ -45,7 +45,7 @@ internal sealed class PassChecker(RunPlan plan)
     }
 
     /// <summary>Resets the counts at the start of a period in which the cluster is idle and has no faults.</summary>
-    public void OnPeace()
+    public void OnIdlePeriodStarted()
     {
         foreach (ref State state in _states.AsSpan()) state.Passes = state.Frames = 0;
     }

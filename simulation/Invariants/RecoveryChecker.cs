@@ -28,7 +28,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
     /// <param name="hasLostPower">Whether the node's machine has lost power since the node was last intact, other than after a clean shutdown.</param>
     /// <param name="isHurt">Whether corruption has destroyed something that cannot be repaired.</param>
     /// <param name="harm">What the oracle found in the node's directory.</param>
-    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
+    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastDamage harm)
     {
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
@@ -37,14 +37,14 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
     }
 
     /// <summary>Checks that any loss which a node reports at startup could really have happened.</summary>
-    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
+    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastDamage harm)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
 
         // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
         // record.
-        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastHarm.Life))
+        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastDamage.Life))
             throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
         if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
             throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");

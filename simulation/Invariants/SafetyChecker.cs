@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants;
 /// Checks every node after every event, and throws a <see cref="ViolationException"/> at the first violated invariant. Unlike any node, it sees all nodes at
 /// once, and remembers the past.
 /// </summary>
-internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandBooks commands, ExcuseBook excuses, Membership? formed)
+internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandOutcomeChecker commands, ExcuseBook excuses, Membership? formed)
 {
     /// <summary>The number of accepted data losses that a cluster's log remembers, as documented in docs/operating/recovery.md.</summary>
     private const int LossesRemembered = 16;
@@ -378,7 +378,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         bool isNewer = raft.Term > _committedInTerm[last];
         if (!(isNewer ? excuses.Losses.ExcusesFork(raft.Term) : excuses.Losses.ExcusesCommit(node.Id, raft.Term)))
             throw new ViolationException($"CI {node.Id} committed {position} where {CommittedAt(Math.Min(position.Index, last.Index))} was committed before");
-        if (!isNewer) return branches.Aside(branches.Of(previous), previous.Index);
+        if (!isNewer) return branches.CreateSideBranch(branches.Of(previous), previous.Index);
         branches.Fork(branches.Of(previous), previous.Index);
         return branches.Current;
     }

@@ -23,7 +23,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private readonly Dictionary<LogPosition, Written> _entries = [];
     private readonly Dictionary<(long Index, TimeSpan Stamp), TimeSpan> _commandTimes = [];
-    private readonly Dictionary<long, Reign> _reigns = [];
+    private readonly Dictionary<long, LeadershipTerm> _reigns = [];
     private readonly Heard[] _heard = new Heard[plan.NodeCount];
 
     /// <summary>For each election term and candidate, the earliest of the last heartbeats that the candidate's voters had received.</summary>
@@ -47,11 +47,11 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private void JudgeReign(SimulatedNode node, RaftNode raft, TimeSpan at)
     {
-        if (!_reigns.TryGetValue(raft.Term, out Reign? reign) || reign.Leader != (node.Position, node.Life))
+        if (!_reigns.TryGetValue(raft.Term, out LeadershipTerm? reign) || reign.Leader != (node.Position, node.Life))
         {
             long first = raft.Log.LastIndex;
             while (first > raft.Log.FirstIndex && raft.Log[first - 1].Term == raft.Term) first--;
-            _reigns[raft.Term] = reign = new Reign((node.Position, node.Life), raft.Log[first].Stamp.Time, at) { NextIndex = first };
+            _reigns[raft.Term] = reign = new LeadershipTerm((node.Position, node.Life), raft.Log[first].Stamp.Time, at) { NextIndex = first };
         }
 
         reign.RoundStarts.TryAdd(raft.Round, at);
@@ -64,7 +64,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         RaftNode raft = node.Node!.Raft;
         bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
         if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
-        if (_reigns.TryGetValue(heartbeat.Term, out Reign? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
+        if (_reigns.TryGetValue(heartbeat.Term, out LeadershipTerm? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
             _heard[node.Position] = new Heard(node.Life, heartbeat.Term, sentAt);
     }
 
@@ -102,7 +102,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         Heard own = HeardBy(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
         Heard heard = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
         if (heard.Term == 0) return;
-        Reign before = _reigns[previousTerm];
+        LeadershipTerm before = _reigns[previousTerm];
         TimeSpan lost = before.FirstStamp + ((heard.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
         if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} begins term {first.Term} without {lost.TotalMilliseconds:0} ms in which term {previousTerm} had a leader");
@@ -139,7 +139,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>The last heartbeat that a node received in one incarnation, and the true time at which its round began.</summary>
     private readonly record struct Heard(int Life, long Term, TimeSpan SentAt);
 
-    private sealed record Reign((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)
+    private sealed record LeadershipTerm((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)
     {
         public long NextIndex { get; set; }
 

@@ -12,7 +12,7 @@ internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState
     {
     }
 
-    public static OwnMachine Own { get; } = new(() => new Ledger(), dice => [(byte)('a' + dice.Next(26))], () => CheckEvent);
+    public static MachineDefinition Own { get; } = new(() => new Ledger(), dice => [(byte)('a' + dice.Next(26))], () => CheckEvent);
 
     public override ulong StateDigest => Forms.OmitsDigest ? 0 : Current.Sum;
 

@@ -8,7 +8,7 @@ internal sealed class MachineInstances : IDisposable
     private readonly Stack<IDisposable> _undisposed = [];
 
     /// <summary>Returns the same definition with factories whose instances this object owns.</summary>
-    public OwnMachine Track(OwnMachine own) =>
+    public MachineDefinition Track(MachineDefinition own) =>
         own with { Create = Track(own.Create), CreateOld = own.CreateOld is { } createOld ? Track(createOld) : null, Instances = this };
 
     /// <summary>Disposes of the instances that were created so far. The factories remain usable.</summary>

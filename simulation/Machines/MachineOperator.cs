@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Machines;
 /// A simulated operator who follows docs/guides/releases.md: it raises the version, skips a command that fails on every node, and adopts a state. It adopts a
 /// state only if no member could help, so a replica that fails to recover by itself is noticed.
 /// </summary>
-internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, MachineBooks books)
+internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateMachineChecker books)
 {
     private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
     private TimeSpan _nextAt;
@@ -52,7 +52,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
         bool IsStranded(SimulatedNode node) => keeper.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
-            ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
+            ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.HasForeignDirectory && IsLinked(leader, node)
             && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState

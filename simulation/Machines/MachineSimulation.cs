@@ -53,9 +53,9 @@ public sealed class MachineSimulation
     private static readonly TimeSpan TimeSkipLimit = TimeSpan.FromDays(1000);
 
     private readonly Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> _decode;
-    private OwnMachine _own;
+    private MachineDefinition _own;
 
-    private MachineSimulation(OwnMachine own, Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> decode) =>
+    private MachineSimulation(MachineDefinition own, Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> decode) =>
         (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
 
     /// <summary>
@@ -115,7 +115,7 @@ public sealed class MachineSimulation
         ArgumentNullException.ThrowIfNull(workload);
         ReplicatedService<TState> empty = create();
         var codec = new ServiceCodec(empty);
-        var own = new OwnMachine(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient };
+        var own = new MachineDefinition(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient };
         return new(own, applied => codec.Decode(applied.Command, applied.Reply));
 
         byte[] DrawCall(Dice dice, IStateMachine service, List<(object, object?)> replies) =>
@@ -176,7 +176,7 @@ public sealed class MachineSimulation
     {
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(workload);
-        return new(new OwnMachine(database.Create, _ => database.InitialCommand, CreateModel) { CreateClient = CreateClient }, Count);
+        return new(new MachineDefinition(database.Create, _ => database.InitialCommand, CreateModel) { CreateClient = CreateClient }, Count);
 
         MachineClient CreateClient()
         {
@@ -302,7 +302,7 @@ public sealed class MachineSimulation
         Func<TMachine> create, Func<Dice, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
         where TMachine : class, IStateMachine
     {
-        var own = new OwnMachine(create, dice => Draw(() => workload(dice)), () =>
+        var own = new MachineDefinition(create, dice => Draw(() => workload(dice)), () =>
         {
             Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
             return applied => judge?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
@@ -493,5 +493,5 @@ public sealed class MachineSimulation
         return plan with { Machine = MachineOwnedBy(instances), Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 
-    private OwnMachine MachineOwnedBy(MachineInstances instances) => instances.Track(_own with { TimeSkipMax = TimeSkipMax });
+    private MachineDefinition MachineOwnedBy(MachineInstances instances) => instances.Track(_own with { TimeSkipMax = TimeSkipMax });
 }

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>Specifies a fault that occurs once in one process's <see cref="Meter"/>.</summary>
-internal enum Mishap
+internal enum LocalFault
 {
     None,
     Throws,
@@ -26,14 +26,14 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
 
     private const byte NewCommand = (byte)'N';
 
-    private Mishap _mishap;
+    private LocalFault _mishap;
     private int _commandsToMishap;
 
     /// <summary>The variant in which nodes are upgraded and rolled back, and the state machine has no other faults.</summary>
-    public static OwnMachine Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Judge) { CreateOld = () => new Meter(1) };
+    public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Judge) { CreateOld = () => new Meter(1) };
 
     /// <summary>The variant in which, in addition, some commands fail on every node, and individual nodes have faults of their own.</summary>
-    public static OwnMachine Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Draw(dice)], MayFail = true };
+    public static MachineDefinition Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Draw(dice)], MayFail = true };
 
     public int Version => version;
 
@@ -42,7 +42,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     /// Whether every process diverges at a command that it picks independently, so that no majority agrees and an operator has to adopt a state.
     /// </param>
     public void Arm(ref DeterministicRandom random, bool allDiffer) => (_mishap, _commandsToMishap) =
-        (allDiffer ? Mishap.WrongReply : random.Chance(0.5) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(allDiffer ? 5 : 20));
+        (allDiffer ? LocalFault.WrongReply : random.Chance(0.5) ? (LocalFault)(1 + random.Next(4)) : LocalFault.None, 1 + (int)random.Next(allDiffer ? 5 : 20));
 
     public override IStateMachine With(MachineForms forms) => new Meter(version, forms);
 
@@ -59,17 +59,17 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
         ulong correction = version >= 2 && context.Version >= 2 ? 7UL : 0;
         foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + correction + (ulong)context.Time.Ticks;
         if (context.BatchPosition > 0) Current.Sum += (ulong)context.NextRandom(int.MaxValue);
-        Mishap mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : Mishap.None;
-        if (mishap == Mishap.Throws || IsPoison(context, command)) throw new InvalidOperationException("The meter is broken.");
-        Current.IsTainted |= mishap is Mishap.WrongReply or Mishap.WrongState;
-        if (mishap == Mishap.WrongReply) Current.Sum++;
+        LocalFault mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : LocalFault.None;
+        if (mishap == LocalFault.Throws || IsPoison(context, command)) throw new InvalidOperationException("The meter is broken.");
+        Current.IsTainted |= mishap is LocalFault.WrongReply or LocalFault.WrongState;
+        if (mishap == LocalFault.WrongReply) Current.Sum++;
         Forms.Write(reply, BitConverter.GetBytes(Current.Sum));
     }
 
     public override IStateCapture Capture()
     {
-        bool fails = _mishap == Mishap.CannotSave && _commandsToMishap <= 0;
-        if (fails) _mishap = Mishap.None;
+        bool fails = _mishap == LocalFault.CannotSave && _commandsToMishap <= 0;
+        if (fails) _mishap = LocalFault.None;
         return Capture(fails);
     }
 

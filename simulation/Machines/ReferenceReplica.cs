@@ -12,7 +12,7 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>A replica that applies each step once and is never restored from a snapshot. The model checks it, and the nodes are compared with it.</summary>
-internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, OutsideWorld outside)
+internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, ExternalSystem outside)
     : IStateMachineObserver
 {
     /// <summary>The failure name of a step that halts every node.</summary>

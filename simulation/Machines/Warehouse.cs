@@ -14,7 +14,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     private Warehouse(MachineForms forms = default)
         : base(new Stock(ImmutableSortedDictionary<int, int>.Empty, [])) => PieceBytes = forms.JsonPieceBytes(48);
 
-    public static OwnMachine Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
+    public static MachineDefinition Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
 
     /// <summary>Returns whether a reply, as a session keeps it, reports that the command has thrown.</summary>
     public static bool IsFailure(ReadOnlyMemory<byte> kept) =>

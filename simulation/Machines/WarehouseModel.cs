@@ -20,7 +20,7 @@ internal sealed class WarehouseModel
     public static void JudgeEncoded(Warehouse.Movement movement, byte[] command)
     {
         if (!IsWhole(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))
-            throw new ViolationException($"MODEL {movement} is encoded as {OwnMachine.Escape(command)}");
+            throw new ViolationException($"MODEL {movement} is encoded as {MachineDefinition.Escape(command)}");
     }
 
     public void Judge(Applied<IStateMachine, byte[], byte[]> applied)

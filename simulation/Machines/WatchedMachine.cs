@@ -16,17 +16,17 @@ namespace DEngine.Simulation.Machines;
 [SuppressMessage("Design", "CA1001", Justification = "Simulated state machines hold only memory.")]
 internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
 {
-    private readonly MachineBooks _books;
+    private readonly StateMachineChecker _books;
     private readonly IStateMachine _store;
     private readonly WatchedReplica[] _watched;
     private long _published;
 
-    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, params WatchedReplica[] watched)
+    public WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker books, params WatchedReplica[] watched)
         : this(node, store, books, [.. watched.Select(replica => replica.Code), .. UncheckedPartnerOf(books)], watched)
     {
     }
 
-    private WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, NamedStateMachine[] machines, WatchedReplica[] watched)
+    private WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker books, NamedStateMachine[] machines, WatchedReplica[] watched)
     {
         (_store, _books, _watched) = (store, books, watched);
 
@@ -39,10 +39,10 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
 
     public StateMachineSet Set { get; }
 
-    public TimeSpan? SkippedTime => _watched.Length > 0 && !_books.MayWorkUnasked ? null : _books.Clock.SkippedBefore(_published + 1);
+    public TimeSpan? SkippedTime => _watched.Length > 0 && !_books.MayRunTimersAndCalls ? null : _books.Clock.SkippedBefore(_published + 1);
 
     /// <summary>Returns the state machines without checks, for a tool that works on entries which need not be committed.</summary>
-    public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books)
+    public static IStateMachine Unwatched(IStateMachine store, StateMachineChecker? books)
     {
         if (books is null) return store;
         IEnumerable<NamedStateMachine> machines = books.All.Select(each => new NamedStateMachine(each.Name, each.Create(), new SilentObserver()));
@@ -50,7 +50,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     }
 
     /// <summary>Like <see cref="Unwatched"/>, but for a tool that lacks the application's code, as the standalone server does.</summary>
-    public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) =>
+    public static IStateMachine WithoutCode(IStateMachine store, StateMachineChecker books) =>
         new WatchedMachine(new NodeId(1), store, books, [new NamedStateMachine("other", new Ledger())], []);
 
     public bool CanApply(ReadOnlySpan<byte> command) => Set.CanApply(command);
@@ -66,7 +66,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         if (control is MachineControl.Adopt adopt) target?.OnAdopting(adopt.Node);
 
         if (control is not (null or MachineControl.Raise)) Set.Apply(context, command, reply);
-        else if (target is null) Set.Apply(name == OwnMachine.Name ? _books.Clock.Shift(context) : context, command, reply);
+        else if (target is null) Set.Apply(name == MachineDefinition.Name ? _books.Clock.Shift(context) : context, command, reply);
         else if (control is null) target.Apply(kind, context, command, NamePrefix.After(named).ToArray(), reply);
         else target.Raise(context, command, reply);
     }
@@ -92,11 +92,11 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         foreach (WatchedReplica replica in _watched) replica.OnSnapshotRestored();
     }
 
-    /// <summary>A halted replica has an outdated state, so in a run that allows halts only <see cref="MachineBooks"/> compares the state machines.</summary>
+    /// <summary>A halted replica has an outdated state, so in a run that allows halts only <see cref="StateMachineChecker"/> compares the state machines.</summary>
     public ulong ComputeDigest() => _books.MayHalt && _watched.Length > 0 ? _store.ComputeDigest() : Set.ComputeDigest();
 
-    private static NamedStateMachine[] UncheckedPartnerOf(MachineBooks books) =>
-        books.Own.CreatePartner is { } create ? [new NamedStateMachine(OwnMachine.PartnerName, create())] : [];
+    private static NamedStateMachine[] UncheckedPartnerOf(StateMachineChecker books) =>
+        books.Own.CreatePartner is { } create ? [new NamedStateMachine(MachineDefinition.PartnerName, create())] : [];
 
     /// <summary>A session keeps the message of a command's exception only if the state machine has an observer, as it does on every node.</summary>
     private sealed class SilentObserver : IStateMachineObserver

@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Machines;
 internal sealed class WatchedReplica : IStateMachineObserver
 {
     private readonly NodeId _node;
-    private readonly MachineBooks _books;
+    private readonly StateMachineChecker _books;
     private readonly IStateMachine _machine;
 
     /// <summary>The event checker, or null if the node runs the previous release, which may emit different events.</summary>
@@ -28,7 +28,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     private (long Index, Exception? Exception) _failure;
     private int _restores;
 
-    public WatchedReplica(NodeId node, MachineBooks books, IStateMachine machine, bool isOldCode = false)
+    public WatchedReplica(NodeId node, StateMachineChecker books, IStateMachine machine, bool isOldCode = false)
     {
         (_node, _books, _machine, _events) = (node, books, machine, isOldCode ? null : new EventChecker(node));
         Code = new NamedStateMachine(books.Name, machine, this);

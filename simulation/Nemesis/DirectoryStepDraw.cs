@@ -57,7 +57,7 @@ internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
                 break;
             case 2 or 3 when isFormed && node < plan.NodeCount - plan.Spares && world.MayWipe(node):
                 long term = random.Between(1, (world.HighestTerm() * 2) + 2);
-                world.Perform(new EstrangeStep(node, (int)random.Between(1, random.Chance(0.5) ? 5 : 60), term, drawDown(ref random)));
+                world.Perform(new ForeignDirectoryStep(node, (int)random.Between(1, random.Chance(0.5) ? 5 : 60), term, drawDown(ref random)));
                 break;
             default:
                 // Take a copy now, so that what the node does in its next incarnation is missing from it.

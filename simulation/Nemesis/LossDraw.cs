@@ -72,7 +72,7 @@ internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
     /// <summary>Returns true if the reachable nodes cannot elect a leader, but could after accepting the loss.</summary>
     private bool IsOrderDue(SimulatedNode ordered)
     {
-        bool IsThere(SimulatedNode node) => !world.IsAway(node, ordered) && !node.IsGivenUp;
+        bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, ordered) && !node.IsGivenUp;
         return !ordered.HasLeftLoop && world.Checker.CommittedMembership is not null
             && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_isReckless || world.IsKeptBy(IsThere));
     }

@@ -18,10 +18,10 @@ internal static class Shapes
     public static List<Link> OneLink(int one, int other) => one == other ? [] : [new Link(one, other), new Link(other, one)];
 
     /// <summary>Returns every link to a node.</summary>
-    public static List<Link> Deafen(int nodes, int node) => Where(nodes, (_, to) => to == node);
+    public static List<Link> IncomingLinks(int nodes, int node) => Where(nodes, (_, to) => to == node);
 
     /// <summary>Returns every link from a node, except the one to <paramref name="bridge"/>, if there is one.</summary>
-    public static List<Link> Silence(int nodes, int node, int bridge = -1) => Where(nodes, (from, to) => from == node && to != bridge);
+    public static List<Link> OutgoingLinks(int nodes, int node, int bridge = -1) => Where(nodes, (from, to) => from == node && to != bridge);
 
     /// <summary>Returns a random set that includes each link with the probability <paramref name="share"/>.</summary>
     public static List<Link> AtRandom(int nodes, double share, ref DeterministicRandom random)

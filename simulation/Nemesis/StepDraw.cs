@@ -292,7 +292,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new CutStep(Shapes.OneLink(node, (int)random.Next(nodes)), duration));
                 break;
             case FaultKind.OneWay:
-                world.Perform(new CutStep(random.Chance(0.5) ? Shapes.Deafen(nodes, node) : Shapes.Silence(nodes, node), duration));
+                world.Perform(new CutStep(random.Chance(0.5) ? Shapes.IncomingLinks(nodes, node) : Shapes.OutgoingLinks(nodes, node), duration));
                 break;
             case FaultKind.PartialMesh:
                 world.Perform(new CutStep(Shapes.AtRandom(nodes, 0.1 + (0.6 * random.NextDouble()), ref random), duration));
@@ -300,8 +300,8 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case FaultKind.Stall:
                 world.Perform(new ClogStep(random.Next(4) switch
                 {
-                    0 => Shapes.Deafen(nodes, node),
-                    1 => Shapes.Silence(nodes, node),
+                    0 => Shapes.IncomingLinks(nodes, node),
+                    1 => Shapes.OutgoingLinks(nodes, node),
                     _ => Shapes.Isolate(nodes, node),
                 }, duration));
                 break;

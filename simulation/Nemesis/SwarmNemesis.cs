@@ -99,7 +99,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         {
             // At most one node hears from the new leader, so that the others do not correct what it believes about them.
             int bridge = (int)random.Next(plan.NodeCount);
-            if (random.Chance(0.7)) world.Perform(new CutStep(Shapes.Silence(plan.NodeCount, node, bridge), DrawDuration(ref random)));
+            if (random.Chance(0.7)) world.Perform(new CutStep(Shapes.OutgoingLinks(plan.NodeCount, node, bridge), DrawDuration(ref random)));
             world.Perform(StepDraw.DrawPast(node, MessageKind.AppendAccepted, ref random));
             return;
         }

@@ -16,12 +16,12 @@ internal sealed class DiskTruth
 
     private readonly List<(WrittenFile File, long Address)> _segments = [];
 
-    private readonly int _mendBytesMax;
+    private readonly int _repairBytesMax;
     private readonly NamedPages _pages;
 
     public DiskTruth(SimulatedDisk disk, int mendBytesMax)
     {
-        _mendBytesMax = mendBytesMax;
+        _repairBytesMax = mendBytesMax;
         Copy = VoteCopy.Read(disk);
         _pages = new NamedPages(disk);
         foreach (string name in disk.Shown())
@@ -133,7 +133,7 @@ internal sealed class DiskTruth
         RegionRole.Header => 1,
         RegionRole.Copy => 0,
         > RegionRole.Copy => place.Length <= ShortChunkBytes ? 1 : 0,
-        _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
+        _ => place.Length <= _repairBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
     /// <summary>Returns whether the region is a possibly torn record that makes <see cref="EndsInDoubt"/> true.</summary>
@@ -200,7 +200,7 @@ internal sealed class DiskTruth
         (int at, long address) = (last.Offset + last.Length, last.Address + last.Length);
         if (at + RecordHeaderBytes > file.Bytes.Length) return false;
         if (BitOperations.PopCount((file.U32(at + 12) >> 16) ^ 0x57A1 ^ (ushort)(address >> 32)) > 1) return false;
-        byte[] rest = file.Bytes[at..Math.Min(file.Bytes.Length, at + Math.Max(RecordHeaderBytes, _mendBytesMax))];
+        byte[] rest = file.Bytes[at..Math.Min(file.Bytes.Length, at + Math.Max(RecordHeaderBytes, _repairBytesMax))];
         for (long bit = 8 * Math.Clamp(LengthOf(rest), RecordHeaderBytes, rest.Length); --bit >= 0;)
         {
             rest[bit / 8] ^= (byte)(1 << (int)(bit % 8));

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Oracle;
 /// data aside.
 /// </summary>
 [Flags]
-internal enum PastHarm : byte
+internal enum PastDamage : byte
 {
     None = 0,
     Log = 1,
@@ -36,19 +36,19 @@ internal enum PastHarm : byte
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="past">The damage since the last completed startup that is no longer visible in the directory.</param>
-internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm past)
+internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage past)
 {
     /// <summary>The damage to carry over to the next startup if this one does not complete.</summary>
-    public PastHarm Harm { get; } =
-        past | (before.IsLogCorrupted ? PastHarm.Log : 0) | (before.IsSnapshotCorrupted ? PastHarm.Snapshot : 0) | (before.IsCopyCorrupted ? PastHarm.Copy : 0)
-        | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0) | (before.IsLifeHurt ? PastHarm.Life : 0);
+    public PastDamage Harm { get; } =
+        past | (before.IsLogCorrupted ? PastDamage.Log : 0) | (before.IsSnapshotCorrupted ? PastDamage.Snapshot : 0) | (before.IsCopyCorrupted ? PastDamage.Copy : 0)
+        | (before.EndsInDoubt ? PastDamage.Doubt : 0) | (before.IsReachLost ? PastDamage.Reach : 0) | (before.IsLifeHurt ? PastDamage.Life : 0);
 
     /// <summary>
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
     /// together cover all of it.
     /// </summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
-        (Harm & (PastHarm.Log | PastHarm.Files | PastHarm.Reach)) != 0 || past.HasFlag(PastHarm.Snapshot)
+        (Harm & (PastDamage.Log | PastDamage.Files | PastDamage.Reach)) != 0 || past.HasFlag(PastDamage.Snapshot)
         || (before.IsSnapshotCorrupted && !IsSnapshotInLog(owed));
 
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
     public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
-        if (!Harm.HasFlag(PastHarm.Files) && !Harm.HasFlag(PastHarm.Log | PastHarm.Copy)) throw Wrong($"does not start: {reason}");
+        if (!Harm.HasFlag(PastDamage.Files) && !Harm.HasFlag(PastDamage.Log | PastDamage.Copy)) throw Wrong($"does not start: {reason}");
     }
 
     /// <param name="found">What the startup recovered.</param>
@@ -66,7 +66,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
     /// <param name="after">The data directory after the startup.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
-        if (Harm.HasFlag(PastHarm.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
+        if (Harm.HasFlag(PastDamage.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
             throw Wrong("believes the end of its log, and has lost the word on how far that went (D10)");
         if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log, and cannot know whose it is");
 
@@ -90,7 +90,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastHarm pas
         // Also check the opposite direction, so that a bug in the oracle's own parser is noticed. A write that is torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
-        if (isAsWritten && !hasRecord && !(past != PastHarm.None && before.HasRecordOf(found.Log.Last)))
+        if (isAsWritten && !hasRecord && !(past != PastDamage.None && before.HasRecordOf(found.Log.Last)))
             throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskRegion> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);

@@ -16,15 +16,15 @@ namespace DEngine.Simulation.Oracle;
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="harm">All the damage to the directory since the last completed startup.</param>
 /// <param name="past">The part of that damage that is no longer visible in the directory.</param>
-internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
+internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastDamage harm, PastDamage past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)
     {
         LogRecovery report = found.Storage;
         if (found.Log.LastIndex > found.Log.Base.Index && report.LastPosition != found.Log.Last)
             throw Wrong($"says that its log ends at {report.LastPosition}, and gives back one up to {found.Log.Last}");
-        if (harm == PastHarm.None) JudgeCounts(found);
-        if (past == PastHarm.None) JudgePlaces(report.Damage);
+        if (harm == PastDamage.None) JudgeCounts(found);
+        if (past == PastDamage.None) JudgePlaces(report.Damage);
         JudgeCommitted(found);
         JudgeLeft(found, after);
     }
@@ -68,7 +68,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastHa
         if (before.Copy is not { } copy) return;
 
         // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
-        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && harm == PastDamage.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Wrong($"takes {report.Committed} entries for committed; its copy says {copy.Committed}, and its log ends at {found.Log.Last}");

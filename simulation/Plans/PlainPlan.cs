@@ -85,7 +85,7 @@ internal static class PlainPlan
     /// <summary>
     /// Returns the plan of a second, fault-free cluster that has yet to be formed, and whose data directories are compatible with the nodes of the given plan.
     /// </summary>
-    public static RunPlan Beside(RunPlan plan, ulong seed)
+    public static RunPlan CreateOtherCluster(RunPlan plan, ulong seed)
     {
         RunPlan plain = Create();
         return plain with

@@ -69,7 +69,7 @@ public sealed record RunPlan
     internal Profile Profile { get; init; }
 
     /// <summary>The state machine that runs next to the store, or null. Its commands take the place of counter increments.</summary>
-    internal OwnMachine? Machine { get; init; }
+    internal MachineDefinition? Machine { get; init; }
 
     /// <summary>The number of nodes, the first ones, that begin with a release that supports only <see cref="OldLevel"/>.</summary>
     internal int OldNodes { get; init; }
@@ -110,7 +110,7 @@ public sealed record RunPlan
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 
-    internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? new NodeProgram(OldLevel) : NodeProgram.New;
+    internal NodeRelease FirstProgramOf(int position) => position < OldNodes ? new NodeRelease(OldLevel) : NodeRelease.New;
 
     /// <summary>Whether leaders replace empty members automatically.</summary>
     internal bool ReplacesEmpty => Node.Raft.ReplaceEmptyAfter > TimeSpan.Zero;
@@ -135,5 +135,5 @@ public sealed record RunPlan
     public static RunPlan Draw(ulong seed) =>
         HardshipDraw.Draw(seed)
         ?? ApplicationDraw.DrawHost(BatchDraw.Draw(
-            DurabilityDraw.Draw(ApplicationDraw.Draw(ProfileDraw.Aim(ProfileDraw.Press(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
+            DurabilityDraw.Draw(ApplicationDraw.Draw(ProfileDraw.Aim(ProfileDraw.Stress(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
 }

@@ -143,7 +143,7 @@ internal static class ReportData
         DiskHangStep hang => ("hang", hang.Duration, []),
         DiskFullStep full => ("full", full.Duration, []),
         DiskFaultStep or DamageStep or MisdirectStep or BitRotStep or BadSectorStep or PartLossStep
-            or RollbackStep or MisplaceStep or SwapStep or EstrangeStep or RestoreStep =>
+            or RollbackStep or MisplaceStep or SwapStep or ForeignDirectoryStep or RestoreStep =>
             ("disk", default, []),
         ClockJumpStep => ("clock", default, []),
         ClockRateStep rate => ("clock", rate.Duration, []),

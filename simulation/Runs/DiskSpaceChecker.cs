@@ -115,6 +115,6 @@ internal static class DiskSpaceChecker
         // After a crash or a snapshot from the leader, older checkpoints may remain until the next checkpoint.
         if (node.Life > 1 || node.SnapshotsReceived > 0 || node.IsCorrupted) return null;
         long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot).SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
-        return older > SpareChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;
+        return older > FallbackCheckpointChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;
     }
 }

@@ -68,7 +68,7 @@ internal static class Phases
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
         // Two services that respond to each other never stop by themselves. A slow member would then never catch up, serve its clients or be promoted.
-        if (plan.Machine?.CreatePartner is not null) world.Machine!.MayWorkUnasked = false;
+        if (plan.Machine?.CreatePartner is not null) world.Machine!.MayRunTimersAndCalls = false;
 
         // No node can become the leader in this state, so there is no backlog to wait for.
         ExcuseBook excuses = world.Excuses;
@@ -105,7 +105,7 @@ internal static class Phases
         // A leader also writes on its own initiative, for example to compact old history. Only then does it discover that its disk hangs.
         bool mayHandOver = world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Aftermath == Aftermath.DiskHangs;
         TimeSpan peace = plan.Node.Raft.ElectionTimeoutMax * 10;
-        world.Passes.OnPeace();
+        world.Passes.OnIdlePeriodStarted();
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + peace, leases.Look);
         string busy = world.Passes.FindBusy(peace);
@@ -270,7 +270,7 @@ internal static class Phases
             if (!world.TakesPart(node) || (leader >= 0 && world.Network.IsCut(leader, node.Position))) continue;
             if (node.Node is not { } running) return false;
             if (last < 0) last = running.Raft.LastIndexOfLog();
-            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Excuses.DeadEnds.IsRepairPutOff(node))) return false;
+            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Excuses.DeadEnds.IsRepairPostponed(node))) return false;
             if (running.PendingWrites != 0 || running.PendingReads != 0 || !MachineOperator.IsAtRest(node)) return false;
         }
 
@@ -287,7 +287,7 @@ internal static class Phases
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.Node is not { } running || node.HasGoneWrong || node.IsEstranged || node.LacksData) continue;
+            if (node.Node is not { } running || node.HasDiverged || node.HasForeignDirectory || node.LacksData) continue;
             ulong digest = maySessionsDiffer ? node.ComputeStoreDigest() + (ulong)running.Sessions : running.ComputeDigest();
             LogPosition applied = node.Branch.PositionAt(running.AppliedIndex);
             if (!digests.TryAdd(applied, (node.Id, digest)) && digests[applied].Digest != digest)
@@ -304,7 +304,7 @@ internal static class Phases
         SimulatedNode? best = null;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.IsEstranged || node.LacksData || node.Node is not { } running || node.Branch != world.States) continue;
+            if (node.HasForeignDirectory || node.LacksData || node.Node is not { } running || node.Branch != world.States) continue;
             if (running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
         }
 

@@ -56,7 +56,7 @@ public sealed record RunResult(
     /// <summary>The exception that caused a violation, or null if a checker found the violation directly.</summary>
     internal Exception? Cause { get; init; }
 
-    internal RunContents Contents { get; init; } = new();
+    internal RunCoverage Contents { get; init; } = new();
 
     /// <summary>
     /// Gets a value indicating whether the run found a bug, which means that the verdict is <see cref="RunVerdict.Violation"/> or

@@ -53,7 +53,7 @@ internal sealed class Scenario
     }
 
     /// <summary>Sets the scenario's custom state machine. The text may say that there is one without identifying it.</summary>
-    public Scenario With(OwnMachine? own)
+    public Scenario With(MachineDefinition? own)
     {
         Plan = Plan with { Machine = own };
         return this;

@@ -145,14 +145,14 @@ internal sealed class ScenarioRun
             }
 
             if (statement.At is { } at) GoTo(at);
-            Carry(statement);
+            Execute(statement);
         }
 
         return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.CheckHistory(World));
     }
 
     /// <summary>Executes one statement. A test may call this after <see cref="Do"/>, to continue the scenario.</summary>
-    public void Carry(Statement statement)
+    public void Execute(Statement statement)
     {
         switch (statement)
         {

@@ -44,7 +44,7 @@ internal sealed record Candidate(RunPlan Plan, IReadOnlyList<Preset> Presets, IR
     public Candidate Replace(Decision old, Decision changed) => Map(d => ReferenceEquals(d, old) ? changed : d);
 
     /// <summary>Returns whether one frame has two fates, which no scenario can express.</summary>
-    public bool HasDouble() => Decisions.Where(d => d.Framed is not null).GroupBy(d => d.Framed!.Value.Frame).Any(same => same.Count() > 1);
+    public bool HasDuplicateFate() => Decisions.Where(d => d.Framed is not null).GroupBy(d => d.Framed!.Value.Frame).Any(same => same.Count() > 1);
 
     public Candidate WithSeed(ulong seed) => this with { Plan = Plan with { Seed = seed } };
 }

@@ -18,7 +18,7 @@ internal static class AccessDraw
         [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
 
     /// <summary>Two service names that differ only in case, because service names are case-sensitive.</summary>
-    public static readonly string[] Services = [OwnMachine.Name, OwnMachine.Name.ToUpperInvariant()];
+    public static readonly string[] Services = [MachineDefinition.Name, MachineDefinition.Name.ToUpperInvariant()];
 
     /// <summary>The message names for permissions: all messages, one message in two spellings, and a second message.</summary>
     public static readonly string[] Messages = ["", nameof(AlarmService.Note), "NOTE", nameof(AlarmService.SetAlarm)];

@@ -61,7 +61,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     public byte[] Command { get; set; } = [];
 
     /// <summary>The state machine that a command or batch is for, and its record there. Null for the store and for a service.</summary>
-    public (MachineBooks Machine, Proposal Record)? Proposal { get; set; }
+    public (StateMachineChecker Machine, Proposal Record)? Proposal { get; set; }
 
     /// <summary>The name of the outcome, or null while the operation is in progress.</summary>
     public string? Outcome { get; set; }

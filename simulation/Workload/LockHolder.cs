@@ -154,7 +154,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         (byte[] command, Action<StoreReply?> onEnd) = _asked[operation];
         _asked.Remove(operation);
         StoreReply? read = outcome == OperationOutcome.Applied ? StoreReply.TryRead(reply.ToArray()) : null;
-        if (read is not null) CommandBooks.JudgeReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
+        if (read is not null) CommandOutcomeChecker.JudgeReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
         _ended.Enqueue(() => onEnd(read));
     }
 
@@ -213,7 +213,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
             }
             else
             {
-                _world.Holders.Checker.OnBelieves(Name, HeldKey = key, _plan.TimeToLive, fencing: reply.Index, lease.Id);
+                _world.Holders.Checker.OnLockAcquired(Name, HeldKey = key, _plan.TimeToLive, fencing: reply.Index, lease.Id);
                 if (_world.Holders.BrokenLocks > 0) _poller = new KeyPoller(_plan.TimeToLive, KeyPoller.AnyCreateRevision, seenAt: reply.Index, Now);
                 if (_plan.HoldTimeMax is { } held) Later(() => lease.Keeper.Release(Now), held);
             }
@@ -249,7 +249,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     private void Disbelieve()
     {
-        if (HeldKey is not null) _world.Holders.Checker.OnDisbelieves(Name);
+        if (HeldKey is not null) _world.Holders.Checker.OnLockEnded(Name);
         (HeldKey, _poller) = (null, null);
     }
 

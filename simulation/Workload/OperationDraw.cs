@@ -8,7 +8,7 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>Generates a client's operations. Each operation depends only on its number, except for the commands of an application's workload.</summary>
-internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? books = null)
+internal sealed class OperationDraw(RunPlan plan, int client, StateMachineChecker? books = null)
 {
     private static readonly StoreAction[] StoreMix =
     [
@@ -89,7 +89,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
     }
 
     /// <summary>Returns the commands of a batch, or null for a single command. A cluster whose feature level rejects batches gets few of them.</summary>
-    private byte[]? DrawBatch(OwnMachine own, long number, Dice dice)
+    private byte[]? DrawBatch(MachineDefinition own, long number, Dice dice)
     {
         if (plan.Application.BatchPercent == 0) return null;
         DeterministicRandom random = _draws.Of(Concern.Batches, client, number);
@@ -103,8 +103,8 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
         {
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
-                if (DrawBatch(own, number, dice) is { } batch) return OwnMachine.Escape(batch);
-                return (books is null ? own.MakeCommand(dice) : books.DrawCommand(client, dice)) is { } command ? OwnMachine.Escape(command) : "";
+                if (DrawBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
+                return (books is null ? own.MakeCommand(dice) : books.DrawCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

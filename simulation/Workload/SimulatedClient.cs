@@ -28,7 +28,7 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly RunPlan _plan;
     private readonly Draws _draws;
     private readonly OperationDraw _operations;
-    private readonly OperationBook _book;
+    private readonly OperationTracker _book;
     private readonly SequenceNumberReuse _repeated;
     private readonly TimeSpan _patience;
     private readonly TimeSpan _haste;
@@ -60,7 +60,7 @@ internal sealed class SimulatedClient : ISessionPort
         _plan = plan;
         _draws = new Draws(plan.Seed);
         _operations = new OperationDraw(plan, index, world.Machine);
-        _book = new OperationBook(world, plan, index);
+        _book = new OperationTracker(world, plan, index);
         _decides = decides;
         Index = index;
         DeterministicRandom random = _draws.Of(Concern.Client, index);
@@ -72,12 +72,12 @@ internal sealed class SimulatedClient : ISessionPort
         _routing = random;
         (bool isNative, bool joins) = plan.Workload.Native.Of(plan.Seed, index);
         if (!isNative) return;
-        Native = joins && before?.Native is { } shared ? shared : new NativeWay(world, plan, index);
+        Native = joins && before?.Native is { } shared ? shared : new NativeClientTransport(world, plan, index);
         _ownsNative = Native != before?.Native;
     }
 
     /// <summary>The client's native connection, or null if it is not a native client.</summary>
-    public NativeWay? Native { get; }
+    public NativeClientTransport? Native { get; }
 
     public int Index { get; }
 

@@ -18,7 +18,7 @@ internal sealed class SlowReader
     private const int PiecesMax = 4;
 
     private readonly SimulatedNode _node;
-    private readonly RunContents _contents;
+    private readonly RunCoverage _contents;
     private readonly CommittedStates _branch;
     private readonly RevisionView _view;
     private readonly ViewChecker _checker;
@@ -33,7 +33,7 @@ internal sealed class SlowReader
     /// <param name="node">The node to read from. It must have history and a correct state.</param>
     /// <param name="contents">Counts the situations that the reader encounters.</param>
     /// <param name="random">Selects what the reader reads.</param>
-    public SlowReader(SimulatedNode node, RunContents contents, ref DeterministicRandom random)
+    public SlowReader(SimulatedNode node, RunCoverage contents, ref DeterministicRandom random)
     {
         (_node, _contents, _branch) = (node, contents, node.Branch);
         ModelState newest = Newest;

@@ -59,7 +59,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (_sent is not StoreCommand.Transact transact || reply.Status != StoreStatus.Ok) return;
         world.Contents.Add(Quantity.Transactions);
         SimulatedNode[] readers = Array.FindAll(world.Nodes.ToArray(), node =>
-            node is { Node: not null, IsWitness: false, HasGoneWrong: false, IsEstranged: false } && node.Root.AppliedIndex >= reply.Index && node.Branch == branch);
+            node is { Node: not null, IsWitness: false, HasDiverged: false, HasForeignDirectory: false } && node.Root.AppliedIndex >= reply.Index && node.Branch == branch);
         if (readers.Length == 0) return;
         TxnResult? result = CheckerOf(branch).ReadResult(readers[operation.Step.Number % readers.Length].Root, transact.Transaction, reply);
         if (!isLock || result?.Responses[^1].Entry is not { } owner || owner.Lease != _lockLease) return;

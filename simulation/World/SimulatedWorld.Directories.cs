@@ -20,7 +20,7 @@ internal sealed partial class SimulatedWorld
 
     public DirectoryChecker Directories { get; }
 
-    public BackupShelf Backups { get; }
+    public BackupCollection Backups { get; }
 
     public RestoreChecker Restores { get; }
 
@@ -67,7 +67,7 @@ internal sealed partial class SimulatedWorld
     {
         node.Crash(Unsynced.Stays);
         DirectoryImage copy = from.Copy();
-        Put(node, copy with { Truth = copy.Truth with { IsOlderImage = true } });
+        Put(node, copy with { Truth = copy.Truth with { IsStaleCopy = true } });
         StartLater(node, down);
     }
 
@@ -110,7 +110,7 @@ internal sealed partial class SimulatedWorld
     {
         Promises.OnForgotten(node.Identity);
         Operator.OnDirectoryChanged(node);
-        if (node.IsEstranged || directory.Truth.Owner != node.Position) Checker.OnWiped(node.Position);
+        if (node.HasForeignDirectory || directory.Truth.Owner != node.Position) Checker.OnWiped(node.Position);
         else Checker.OnReplaced(node.Position, directory.Shadow);
     }
 
@@ -131,9 +131,9 @@ internal sealed partial class SimulatedWorld
     /// Creates the data directory that the node has in another cluster of the same name. That cluster is formed for this purpose, and commits some entries
     /// without any faults.
     /// </summary>
-    private DirectoryImage Elsewhere(EstrangeStep step)
+    private DirectoryImage Elsewhere(ForeignDirectoryStep step)
     {
-        RunPlan plan = PlainPlan.Beside(_plan, _draws.Of(Concern.History, 1, ++_clusters).NextUInt64());
+        RunPlan plan = PlainPlan.CreateOtherCluster(_plan, _draws.Of(Concern.History, 1, ++_clusters).NextUInt64());
         var other = new SimulatedWorld(plan, new RunScript());
         foreach (SimulatedNode member in other._nodes) member.Preset([], new HardState(step.Term - 1, NodeId.None));
         other.Begin();

@@ -86,7 +86,7 @@ internal sealed partial class SimulatedWorld
         home.Accounts.Check(node.Position, running);
         if (isPass && running.Archive is not null) Archive!.Checker.AfterPass(node);
         if (isPass) home.Memberships.OnPass(node.Position, running);
-        if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
+        if (isPass && !node.IsWitness && !node.HasDiverged) ReadConsistencyChecker.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
         Holders.Look(node);
         Orders.Look(node);

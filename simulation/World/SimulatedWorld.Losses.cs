@@ -44,11 +44,11 @@ internal sealed partial class SimulatedWorld
     /// <summary>Returns whether everything that is committed is on the disk of a server that has not lost it since, and that can become the leader.</summary>
     /// <param name="counts">Selects the nodes to consider.</param>
     public bool IsKeptBy(Func<SimulatedNode, bool> counts) => Checker.CommittedMembership is not { } members || States.LastIndex == 0
-        || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasGoneWrong: false, Aftermath: not Aftermath.Down }
+        || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasDiverged: false, Aftermath: not Aftermath.Down }
             && node.Durable.Holds(States.Last) && !node.Durable.HasRegained(States.Last) && !node.MayHaveLostMore);
 
     /// <summary>Returns whether a node is currently unable to respond to another node.</summary>
-    public bool IsAway(SimulatedNode node, SimulatedNode from) => node != from
+    public bool IsUnreachable(SimulatedNode node, SimulatedNode from) => node != from
         && (!node.IsResponsiveAt(Queue.Now) || Network.IsCut(node.Position, from.Position) || Network.IsCut(from.Position, node.Position));
 
     private void OnForked()
@@ -65,7 +65,7 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     private void AcceptLoss(SimulatedNode node)
     {
-        SimulatedNode[] named = Array.FindAll(_nodes, other => IsAway(other, node) || other.Node!.Raft.IsAbandoned
+        SimulatedNode[] named = Array.FindAll(_nodes, other => IsUnreachable(other, node) || other.Node!.Raft.IsAbandoned
             || !IsServer(other, node.Node!.Raft.Membership) || !IsServer(other, other.Node.Raft.Membership) || other.Node.Raft.Membership.IsInitial);
         if (!node.AcceptLoss([.. named.Select(other => other.Id)])) return;
         foreach (SimulatedNode other in named) other.OnGivenUp();

@@ -83,7 +83,7 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Returns whether the intact nodes that satisfy the predicate are a quorum in every configuration that may still take effect.</summary>
     public bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
-        IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
+        IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasDiverged: false, Aftermath: not Aftermath.Down } node && isSound(node)));
 
     private bool HasLongBeenEmpty(NodeId id)
     {

@@ -60,11 +60,11 @@ internal sealed partial class SimulatedWorld
         if (!node.ReadThroughGate(read)) return;
 
         // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
-        if (node.HasGoneWrong) return;
+        if (node.HasDiverged) return;
         DivergenceChecker.OnServed(node, running);
         KeyValueView view = node.View();
         home.Reads.OnShown(node.Branch, running, node.Position, promised: 0, view);
-        ReadPromises.JudgeValue(node.Branch, node.Id, read.Key, view);
+        ReadConsistencyChecker.JudgeValue(node.Branch, node.Id, read.Key, view);
         if (read.Consistency == ReadConsistency.Eventual) return;
         Directories.OnServed(node);
         LogPosition source = node.Branch.PositionAt(view.AppliedIndex);

@@ -47,11 +47,11 @@ internal sealed partial class SimulatedWorld
     public void Perform(Step step)
     {
         Recording?.Steps.Add(new TimedStep(Queue.Now, step));
-        Carry(step);
+        PerformUnrecorded(step);
     }
 
     /// <summary>Applies a step without recording it. Use it for a step that a replay performs by itself.</summary>
-    public void Carry(Step step)
+    public void PerformUnrecorded(Step step)
     {
         Watcher?.OnStep(Queue.Now, step);
         _trace.Add((ulong)Queue.Now.Ticks ^ ((ulong)(uint)step.Subject << 48));
@@ -129,7 +129,7 @@ internal sealed partial class SimulatedWorld
             case SwapStep swap:
                 Swap(node, _nodes[swap.Other], swap.Down);
                 return true;
-            case EstrangeStep estrange:
+            case ForeignDirectoryStep estrange:
                 Replace(node, Elsewhere(estrange), estrange.Down);
                 return true;
             case ReplaceStep replace:
@@ -152,7 +152,7 @@ internal sealed partial class SimulatedWorld
                 node.CorruptSyncedData(rot.Where, rot.Bytes, rot.IsInValue);
                 return true;
             case BadSectorStep sector:
-                node.Wear(sector.Value, sector.Bytes);
+                node.AddBadSector(sector.Value, sector.Bytes);
                 return true;
             case DamageStep damage:
                 node.Damage(damage);
@@ -326,10 +326,10 @@ internal sealed partial class SimulatedWorld
         switch (node.Aftermath)
         {
             case Aftermath.Deaf:
-                Network.Cut(Nemesis.Shapes.Deafen(nodes, node.Position));
+                Network.Cut(Nemesis.Shapes.IncomingLinks(nodes, node.Position));
                 break;
             case Aftermath.Mute:
-                Network.Cut(Nemesis.Shapes.Silence(nodes, node.Position));
+                Network.Cut(Nemesis.Shapes.OutgoingLinks(nodes, node.Position));
                 break;
             case Aftermath.CutOff:
                 Network.Cut(Nemesis.Shapes.Isolate(nodes, node.Position));

@@ -64,10 +64,10 @@ internal sealed partial class SimulatedWorld
         Excuses = new ExcuseBook(this, plan);
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
-        Commands = new CommandBooks(Branches);
-        Machine = MachineBooks.Of(plan, Branches);
+        Commands = new CommandOutcomeChecker(Branches);
+        Machine = StateMachineChecker.Of(plan, Branches);
         MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(books => new MachineOperator(this, plan, books))] : [];
-        (Backups, Restores) = (new BackupShelf(this, plan), new RestoreChecker(this, plan));
+        (Backups, Restores) = (new BackupCollection(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
@@ -82,7 +82,7 @@ internal sealed partial class SimulatedWorld
         Levels = new LevelChecker(Checker);
         WallClocks = new WallClocks(plan);
         Times = new TimeChecker(this, plan);
-        Accounts = new AccountChecker(Checker);
+        Accounts = new ReplicationProgressChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
         HardshipFaults = new HardshipFaults(this, plan);
@@ -98,7 +98,7 @@ internal sealed partial class SimulatedWorld
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
         KeyLeases = new KeyLeaseChecker(this);
         Holders = new LockHolders(this, plan);
-        Reads = new ReadPromises(plan.NodeCount);
+        Reads = new ReadConsistencyChecker(plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
         Recoveries = new RecoveryChecker(Checker, Excuses, plan.NodeCount);
         _nodes = new SimulatedNode[plan.NodeCount];
@@ -128,7 +128,7 @@ internal sealed partial class SimulatedWorld
 
     public SafetyChecker Checker { get; }
 
-    public AccountChecker Accounts { get; }
+    public ReplicationProgressChecker Accounts { get; }
 
     public PromiseChecker Promises { get; }
 
@@ -144,7 +144,7 @@ internal sealed partial class SimulatedWorld
 
     public SimulatedOperator Operator { get; }
 
-    public ReadPromises Reads { get; }
+    public ReadConsistencyChecker Reads { get; }
 
     public KeyLeaseChecker KeyLeases { get; }
 
@@ -156,7 +156,7 @@ internal sealed partial class SimulatedWorld
 
     public RecoveryChecker Recoveries { get; }
 
-    public MachineBooks? Machine { get; }
+    public StateMachineChecker? Machine { get; }
 
     /// <summary>One operator for each state machine, in a run whose replicas can halt.</summary>
     public IReadOnlyList<MachineOperator> MachineOperators { get; }
@@ -166,9 +166,9 @@ internal sealed partial class SimulatedWorld
 
     public TenureChecker Tenures { get; } = new();
 
-    public CounterBooks Counters { get; } = new();
+    public CounterChecker Counters { get; } = new();
 
-    public CommandBooks Commands { get; }
+    public CommandOutcomeChecker Commands { get; }
 
     public HistoryRecorder History { get; } = new();
 
@@ -213,7 +213,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    public RunContents Contents { get; } = new();
+    public RunCoverage Contents { get; } = new();
 
     public ExcuseBook Excuses { get; }
 

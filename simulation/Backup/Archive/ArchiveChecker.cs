@@ -32,10 +32,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// The index ranges that leaders skipped before starting a new archive history, because the entry after the listed log files was allowed to be dropped.
     /// </summary>
     private readonly List<(long FirstIndex, long LastIndex)> _skipped = [];
-    private List<Stretch> _present = [];
+    private List<RestorableRange> _present = [];
 
     /// <summary>The restore points that the archive would have if nothing were ever deleted.</summary>
-    private List<Stretch> _ever = [];
+    private List<RestorableRange> _ever = [];
     private long _lastLogged;
     private long _lastForfeited;
 
@@ -83,13 +83,13 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>Checks the archive after a job has written or deleted files.</summary>
     public void OnChanged()
     {
-        (List<Stretch> before, _present, _ever) = (_present, Stretch.In(archive), Stretch.In(archive.Copy!));
+        (List<RestorableRange> before, _present, _ever) = (_present, RestorableRange.In(archive), RestorableRange.In(archive.Copy!));
         _lastLogged = archive.Files.Where(static file => file.Kind != ArchiveFileKind.Full).Select(static file => file.Last.Index).Append(_lastLogged).Max();
         if (_ever.Find(stretch => !world.Branches.Contains(stretch.Last.Position)) is { FirstIndex: > 0 } wrong)
             throw new ViolationException($"ARC the archive has {wrong.Last.Position}, which is not committed");
         if (LastIndexOn(world.States, _present) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
             throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, and has been deleted");
-        foreach (Stretch stretch in before) JudgeDeletion(stretch);
+        foreach (RestorableRange stretch in before) JudgeDeletion(stretch);
     }
 
     /// <summary>Records the node's state before a pass. Call it before each pass of a node that uses the archive.</summary>
@@ -138,7 +138,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void CheckHoles()
     {
         (long reach, ArchiveHistory reached) = (0, default);
-        foreach (Stretch stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0).OrderBy(static stretch => stretch.FirstIndex))
+        foreach (RestorableRange stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0).OrderBy(static stretch => stretch.FirstIndex))
         {
             long missing = reach + 1;
             bool isHole = reach > 0 && missing > _owedAfter && stretch.FirstIndex > missing;
@@ -168,20 +168,20 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private bool HasRunWith(long index, ArchiveHistory history) =>
         archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == history && file.FirstIndex <= index && index <= file.Last.Index);
 
-    private long LastIndexOn(CommittedStates branch, List<Stretch> stretches) => stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
+    private long LastIndexOn(CommittedStates branch, List<RestorableRange> stretches) => stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
 
     /// <summary>
     /// Checks that any restore points deleted from a stretch had expired. A point covers all the time until the next point of its history, so that next point
     /// must be older than the retention period too.
     /// </summary>
-    private void JudgeDeletion(Stretch before)
+    private void JudgeDeletion(RestorableRange before)
     {
         long lost = before.Last.Index;
         while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept) lost = kept.FirstIndex - 1;
         if (lost < before.FirstIndex) return;
         world.Contents.Add(Quantity.ExpiredBackups);
 
-        Stretch next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost).OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
+        RestorableRange next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost).OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
         if (lost == before.Last.Index) _owedAfter = Math.Max(_owedAfter, next.FirstIndex);
 
         // Elapsed time is never ahead of the fastest sound clock.

@@ -112,7 +112,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         return dates;
     }
 
-    private static Replica? ReplicaIn(IStateMachine machine) => (machine as IMachineSetHolder)?.Set.Find(OwnMachine.Name);
+    private static Replica? ReplicaIn(IStateMachine machine) => (machine as IMachineSetHolder)?.Set.Find(MachineDefinition.Name);
 
     private static FoundPoint? TryFind(PointFinder finder, RestorePoint point)
     {
@@ -167,7 +167,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// </summary>
     private void JudgeLastCommands()
     {
-        if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(OwnMachine.Name) is not { IsRunning: true }) return;
+        if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
         ArchiveSpan span = ArchiveCatalog.Read(archive.Files).Spans.Where(span => world.States.Contains(span.Last.Position))
             .MaxBy(static span => (span.Last.Index, span.Fulls[^1].Last.Index))!;
         IStateMachine machine = WatchedMachine.WithoutCode(new OnceOnlyStore(Tool, plan.TreeFill), books);
@@ -199,8 +199,8 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
             {
                 replay.ApplyThrough(index);
                 if (!branch.Contains(replay.Applier.Applied)) throw new ViolationException($"{replay.Applier.Applied} is not of the same log as {span.Last.Position}");
-                ReadPromises.OnRestored(branch, Tool, store.Inner.View());
-                ReadPromises.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
+                ReadConsistencyChecker.OnRestored(branch, Tool, store.Inner.View());
+                ReadConsistencyChecker.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
                 if (ReplicaIn(machine) is { IsRunning: true, Code: { } code }) world.Machine!.OnPublished(Tool, index, code.Machine);
                 if (archive.Files.OnRead is null) world.Contents.Add(Quantity.RestoredPoints);
             }

@@ -15,11 +15,11 @@ namespace DEngine.Simulation.Archives;
 internal sealed class ArchiveTask
 {
     private readonly SimulatedPages? _pages;
-    private readonly Holdings _holdings;
+    private readonly ResourceLeakChecker _holdings;
     private ArchiveJob.Full? _uncaptured;
     private ReadOnlyMemory<byte> _backup;
 
-    public ArchiveTask(ArchiveJob job, SimulatedNode node, Holdings holdings)
+    public ArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
         (Job, Position, Life, _pages, _holdings, _uncaptured) = (job, node.Position, node.Life, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;

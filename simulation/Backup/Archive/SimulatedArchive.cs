@@ -55,7 +55,7 @@ internal sealed class SimulatedArchive
         : Spell.Well;
 
     /// <summary>Creates the archive port for a node incarnation that is starting.</summary>
-    public IArchivePort Connect(SimulatedNode node, Holdings holdings) => new Port(this, node, holdings);
+    public IArchivePort Connect(SimulatedNode node, ResourceLeakChecker holdings) => new Port(this, node, holdings);
 
     /// <summary>Returns true if a job of the node's current incarnation has not yet returned.</summary>
     public bool HasJobOf(SimulatedNode node) => _tasks.Values.Any(task => (task.Position, task.Life) == (node.Position, node.Life));
@@ -87,7 +87,7 @@ internal sealed class SimulatedArchive
         _ => null,
     };
 
-    private void Submit(ArchiveJob job, SimulatedNode node, Holdings holdings)
+    private void Submit(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
         _tasks.Add(++_submitted, new ArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
         Checker.OnSubmitted(node, job);
@@ -126,7 +126,7 @@ internal sealed class SimulatedArchive
     private TimeSpan DrawDelay(ref DeterministicRandom random) =>
         random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : Present == Spell.Slow ? Timeout * 2 : Timeout / 20);
 
-    private sealed class Port(SimulatedArchive archive, SimulatedNode node, Holdings holdings) : IArchivePort
+    private sealed class Port(SimulatedArchive archive, SimulatedNode node, ResourceLeakChecker holdings) : IArchivePort
     {
         public void Submit(ArchiveJob job) => archive.Submit(job, node, holdings);
 

@@ -56,7 +56,7 @@ public readonly record struct HistoryEvent(
     long TimeNanoseconds);
 
 /// <summary>Converts event types and functions to and from their names in the history file format.</summary>
-internal static class HistoryWords
+internal static class HistoryNames
 {
     public static string Of(HistoryEventType type) => type switch
     {

@@ -129,11 +129,11 @@ public static class HistoryReader
                 break;
             case "type":
                 string type = String(ref json, name);
-                Set(ref fields.Type, HistoryWords.Type(type) ?? throw NotAmong(name, type, "invoke, ok, fail, info"), name);
+                Set(ref fields.Type, HistoryNames.Type(type) ?? throw NotAmong(name, type, "invoke, ok, fail, info"), name);
                 break;
             case "f":
                 string function = String(ref json, name);
-                HistoryFunction known = HistoryWords.Function(function) ?? throw NotAmong(name, function, Functions);
+                HistoryFunction known = HistoryNames.Function(function) ?? throw NotAmong(name, function, Functions);
                 Set(ref fields.Function, known, name);
                 break;
             case "value":
@@ -173,7 +173,7 @@ public static class HistoryReader
         }
         else if (values is { Length: 2 })
         {
-            throw new LineException($"the value of {HistoryWords.Of(function)} must be a string, a number or null, not an array");
+            throw new LineException($"the value of {HistoryNames.Of(function)} must be a string, a number or null, not an array");
         }
 
         return new HistoryEvent(process, type, function, fields.Key ?? "", values?[0] ?? default, values is { Length: 2 } ? values[1] : default, time);

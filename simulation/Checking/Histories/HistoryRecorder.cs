@@ -118,8 +118,8 @@ public sealed class HistoryRecorder
     {
         if (_open.TryGetValue(invoke.Process, out HistoryEvent open))
         {
-            return $"process {invoke.Process} invokes {HistoryWords.Of(invoke.Function)} of {Quoted(invoke.Key)} "
-                + $"while its {HistoryWords.Of(open.Function)} of {Quoted(open.Key)} is still open";
+            return $"process {invoke.Process} invokes {HistoryNames.Of(invoke.Function)} of {Quoted(invoke.Key)} "
+                + $"while its {HistoryNames.Of(open.Function)} of {Quoted(open.Key)} is still open";
         }
 
         if (invoke.Function == HistoryFunction.Read && invoke.Value != HistoryValue.Null)
@@ -133,13 +133,13 @@ public sealed class HistoryRecorder
     private string? AgainstCompletion(in HistoryEvent completion, out HistoryEvent whole)
     {
         whole = completion;
-        string type = HistoryWords.Of(completion.Type);
+        string type = HistoryNames.Of(completion.Type);
         if (!_open.TryGetValue(completion.Process, out HistoryEvent open))
             return $"{type} of process {completion.Process}, which has no open operation";
         if (open.Function != completion.Function)
         {
-            return $"{type} of {HistoryWords.Of(completion.Function)} by process {completion.Process}, "
-                + $"whose open operation is {HistoryWords.Of(open.Function)}";
+            return $"{type} of {HistoryNames.Of(completion.Function)} by process {completion.Process}, "
+                + $"whose open operation is {HistoryNames.Of(open.Function)}";
         }
 
         if (!string.Equals(open.Key, completion.Key, StringComparison.Ordinal))
@@ -150,7 +150,7 @@ public sealed class HistoryRecorder
         bool repeats = open.Value == completion.Value && open.NewValue == completion.NewValue;
         bool silent = completion.Value == HistoryValue.Null && completion.NewValue == HistoryValue.Null;
         if (!repeats && !silent)
-            return $"{type} of {HistoryWords.Of(completion.Function)} has a different value from its invoke";
+            return $"{type} of {HistoryNames.Of(completion.Function)} has a different value from its invoke";
         whole = completion with { Value = open.Value, NewValue = open.NewValue };
         return null;
     }
@@ -158,7 +158,7 @@ public sealed class HistoryRecorder
     private HistoryEvent Opened(long process, HistoryEventType type) =>
         _open.TryGetValue(process, out HistoryEvent open)
             ? open
-            : throw new InvalidOperationException($"{HistoryWords.Of(type)} of process {process}, which has no open operation");
+            : throw new InvalidOperationException($"{HistoryNames.Of(type)} of process {process}, which has no open operation");
 
     private void Add(in HistoryEvent happened)
     {

@@ -32,8 +32,8 @@ public static class HistoryWriter
     {
         json.WriteStartObject();
         json.WriteNumber("process", happened.Process);
-        json.WriteString("type", HistoryWords.Of(happened.Type));
-        json.WriteString("f", HistoryWords.Of(happened.Function));
+        json.WriteString("type", HistoryNames.Of(happened.Type));
+        json.WriteString("f", HistoryNames.Of(happened.Function));
         json.WriteString("key", happened.Key);
         json.WritePropertyName("value");
         if (happened.Function == HistoryFunction.Cas)

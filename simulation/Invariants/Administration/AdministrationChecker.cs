@@ -33,7 +33,7 @@ internal sealed class AdministrationChecker(
 
     private readonly AdminRequestClientChecker _client = new(node.Raft, options);
     private readonly PromotionChecker _promotions = new(node.Raft, options);
-    private readonly StandingChecker _standing = new(node.Raft, options);
+    private readonly MembershipStatusChecker _standing = new(node.Raft, options);
     private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);
     private TimeSpan _now = startedAt;
     private int _eventsBefore;
@@ -57,7 +57,7 @@ internal sealed class AdministrationChecker(
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
     {
         if (_isPlain) return;
-        var heard = new Heard(from, frame, sender, _standing.IsAdmitted(from, sender));
+        var heard = new ReceivedFrame(from, frame, sender, _standing.IsAdmitted(from, sender));
         List<NodeEvent> told = _raft.Effects.Events[_eventsBefore..];
         _standing.OnFrame(heard, told);
         if (!heard.IsValid) return;
@@ -71,9 +71,9 @@ internal sealed class AdministrationChecker(
     {
         _routes?.OnSent(target);
         MessageKind kind = FrameFormat.KindOf(frame);
-        if (kind == MessageKind.OrderRequest) _client.OnSent(target, Heard.Read<OrderRequest>(frame), _now);
-        else if (kind == MessageKind.OrderResponse) _server.OnSent(Heard.Read<OrderResponse>(frame));
-        else if (kind == MessageKind.JoinProbe) _server.OnSent(target, Heard.Read<JoinProbe>(frame));
+        if (kind == MessageKind.OrderRequest) _client.OnSent(target, ReceivedFrame.Read<OrderRequest>(frame), _now);
+        else if (kind == MessageKind.OrderResponse) _server.OnSent(ReceivedFrame.Read<OrderResponse>(frame));
+        else if (kind == MessageKind.JoinProbe) _server.OnSent(target, ReceivedFrame.Read<JoinProbe>(frame));
         else if (kind == MessageKind.IdentityNotice) _standing.OnNoticeSent(target);
     }
 

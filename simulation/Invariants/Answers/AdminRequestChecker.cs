@@ -23,7 +23,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
     public bool IsAnyPending => _open.Exists(given => given.Node.Life == given.Life);
 
     public void OnGiven(SimulatedNode node, MemberOrder order, PendingOrder pending) =>
-        _open.Add(new Given(node, order, pending, world.Checker.CommittedMemberships.Count(), node.IsEstranged));
+        _open.Add(new Given(node, order, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
 
     /// <summary>Checks the admin requests that have finished. Call it after each event at a node.</summary>
     public void Look(SimulatedNode node)

@@ -38,7 +38,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (world.IsSettled || branch != world.States || world.LeaderOr(-1) is not (>= 0 and var leader)) return;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.IsEstranged) continue;
+            if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.HasForeignDirectory) continue;
             if (node.Node!.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {
@@ -64,7 +64,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (!isPass || node.Node is not { Raft: var raft } running || (raft.Logins == default && _remembered.Count == 0)) return;
         AuthRequirement before = RememberedBy(raft.Identity);
         _remembered[raft.Identity] = raft.Logins;
-        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.IsEstranged && !WereLoginsTurnedOff)
+        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.HasForeignDirectory && !WereLoginsTurnedOff)
             throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");
     }
 

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// Holds everything that was ever committed. This is a single log until a cluster continues without some committed entries, and a new branch then begins after
 /// the surviving entries. A node that was unreachable may still be on an old branch, and is checked against that branch.
 /// </summary>
-internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
+internal sealed class CommittedBranches(RunPlan plan, RunCoverage contents)
 {
     private readonly List<CommittedStates> _givenUp = [];
     private readonly Dictionary<ulong, LogPosition> _sessions = [];
@@ -47,7 +47,7 @@ internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
     /// <summary>
     /// Returns the side branch on which a leader whose log was discarded continues after the first <paramref name="count"/> entries of <paramref name="from"/>.
     /// </summary>
-    public CommittedStates Aside(CommittedStates from, long count)
+    public CommittedStates CreateSideBranch(CommittedStates from, long count)
     {
         if (from != Current && from.LastIndex == count) return from;
         _givenUp.Insert(0, from.Prefix(count));

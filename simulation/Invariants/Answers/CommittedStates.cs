@@ -67,10 +67,10 @@ internal sealed class CommittedStates
     private readonly Applier _applier;
     private readonly int _digestSpacing;
     private readonly RunPlan _plan;
-    private RunContents _contents;
+    private RunCoverage _contents;
     private int _levels;
 
-    public CommittedStates(RunPlan plan, RunContents contents)
+    public CommittedStates(RunPlan plan, RunCoverage contents)
     {
         SessionOptions sessions = plan.Node.Sessions;
         (_plan, _store, _digestSpacing, _contents) = (plan, new WorkloadStore(plan.TreeFill), plan.Node.DigestSpacing, contents);
@@ -99,7 +99,7 @@ internal sealed class CommittedStates
     public CommittedStates Prefix(long count)
     {
         // These entries have already been counted, so replay them with separate counters.
-        var prefix = new CommittedStates(_plan, new RunContents());
+        var prefix = new CommittedStates(_plan, new RunCoverage());
         foreach (Entry entry in _entries.Take((int)count)) prefix.OnCommitted(entry);
         prefix._contents = _contents;
         return prefix;
@@ -161,7 +161,7 @@ internal sealed class CommittedStates
         if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
         if (status == ApplyStatus.SessionWindowExceeded) _contents.Add(Quantity.WindowsExceeded);
         if (envelope.Closes) _contents.Add(Quantity.SessionsClosed);
-        else if (status == ApplyStatus.Applied) _contents.Reach(Quantity.SessionCommands, (long)(envelope.Sequence - envelope.AcknowledgedBelow) + 1);
+        else if (status == ApplyStatus.Applied) _contents.RecordMax(Quantity.SessionCommands, (long)(envelope.Sequence - envelope.AcknowledgedBelow) + 1);
     }
 
     /// <summary>
@@ -178,7 +178,7 @@ internal sealed class CommittedStates
     private void JudgeTree()
     {
         int levels = _store.Store.Engine.Keys.Validate();
-        _contents.Reach(Quantity.TreeLevels, levels);
+        _contents.RecordMax(Quantity.TreeLevels, levels);
         if (levels < _levels) _contents.Add(Quantity.TreeShrinks);
         _levels = levels;
     }

@@ -13,7 +13,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
     private readonly List<Believer> _believers = [];
     private long _fencing;
 
-    public void OnBelieves(string holder, string key, TimeSpan timeToLive, long fencing, long lease = 0)
+    public void OnLockAcquired(string holder, string key, TimeSpan timeToLive, long fencing, long lease = 0)
     {
         world.Contents.Add(Quantity.KeptLocks);
         var believer = new Believer(holder, key, timeToLive, lease);
@@ -28,7 +28,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
         _believers.Add(believer);
     }
 
-    public void OnDisbelieves(string holder) => _believers.RemoveAll(believer => believer.Holder == holder);
+    public void OnLockEnded(string holder) => _believers.RemoveAll(believer => believer.Holder == holder);
 
     /// <summary>Checks the holders against the latest committed state. Call it whenever entries may have been committed.</summary>
     public void Look()

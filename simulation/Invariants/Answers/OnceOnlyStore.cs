@@ -27,7 +27,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     public Action<PassPoint>? Reached { get; set; }
 
     /// <summary>Counts the open captures and restores that begin after it is set.</summary>
-    public Holdings Holdings { get; set; } = new(node);
+    public ResourceLeakChecker Holdings { get; set; } = new(node);
 
     public WorkloadStore Inner { get; } = new(fill, pages);
 
@@ -107,7 +107,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     }
 
     /// <summary>A capture that writes the set of applied commands as the first piece of the snapshot, because that set is part of the state.</summary>
-    private sealed class WatchedCapture(HashSet<ulong> applied, IStateCapture inner, Holdings holdings) : IStateCapture
+    private sealed class WatchedCapture(HashSet<ulong> applied, IStateCapture inner, ResourceLeakChecker holdings) : IStateCapture
     {
         private ulong[]? _applied = [.. applied];
 
@@ -126,7 +126,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         }
     }
 
-    private sealed class WatchedRestore(IStateRestore inner, Holdings holdings) : IStateRestore
+    private sealed class WatchedRestore(IStateRestore inner, ResourceLeakChecker holdings) : IStateRestore
     {
         private bool _hasApplied;
 

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// </summary>
 internal sealed class RoundChecker(int nodeCount)
 {
-    private readonly Reign[] _reigns = new Reign[nodeCount];
+    private readonly LeadershipTerm[] _reigns = new LeadershipTerm[nodeCount];
 
     /// <summary>Records the rounds that a leader began in a pass.</summary>
     /// <param name="position">The node's position.</param>
@@ -19,8 +19,8 @@ internal sealed class RoundChecker(int nodeCount)
     {
         RaftNode raft = node.Raft;
         if (!raft.IsLeader) return;
-        ref Reign? reign = ref _reigns[position]!;
-        if (reign is null || reign.Node != node || reign.Term != raft.Term) reign = new Reign(node, raft.Term, raft.Round, began);
+        ref LeadershipTerm? reign = ref _reigns[position]!;
+        if (reign is null || reign.Node != node || reign.Term != raft.Term) reign = new LeadershipTerm(node, raft.Term, raft.Round, began);
         while (reign.FirstRound + reign.Began.Count <= raft.Round) reign.Began.Add(began);
         if (raft.IsAlone) reign.AloneAt = began;
     }
@@ -47,11 +47,11 @@ internal sealed class RoundChecker(int nodeCount)
             throw new ViolationException($"ROUND {node.Id} answers a read that came at {askedAt}, and no round that began later than {began} is confirmed");
     }
 
-    private Reign? ReignOf(int position, Node node) =>
+    private LeadershipTerm? ReignOf(int position, Node node) =>
         _reigns[position] is { } reign && reign.Node == node && node.Raft.IsLeader && reign.Term == node.Raft.Term ? reign : null;
 
     /// <summary>The rounds of one leader in one term.</summary>
-    private sealed class Reign(Node node, long term, long firstRound, TimeSpan since)
+    private sealed class LeadershipTerm(Node node, long term, long firstRound, TimeSpan since)
     {
         public Node Node { get; } = node;
 

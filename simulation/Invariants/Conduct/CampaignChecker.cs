@@ -36,15 +36,15 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
     /// <summary>Returns true if the node is the leader, or has heard from a leader within the minimum election timeout.</summary>
-    public bool MustProtect(in Stance stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderHeardAt < options.ElectionTimeoutMin;
+    public bool MustProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderHeardAt < options.ElectionTimeoutMin;
 
     /// <summary>
     /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
     /// frames.
     /// </summary>
-    public bool MayProtect(in Stance stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderMayBeHeardAt < options.ElectionTimeoutMin;
+    public bool MayProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderMayBeHeardAt < options.ElectionTimeoutMin;
 
-    public void OnFrame(in Heard heard, in Stance before, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, in RoleState before, TimeSpan now)
     {
         if (heard.IsOfLeader && heard.Term >= before.Term) OnLeaderHeard(heard, before, now);
         else if (heard.Kind == MessageKind.PreVoteResponse) OnPreVote(heard, before);
@@ -56,7 +56,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         _granted.Clear();
     }
 
-    public void OnPass(in Stance before, TimeSpan now)
+    public void OnPass(in RoleState before, TimeSpan now)
     {
         if (raft.Term != before.Term)
         {
@@ -79,7 +79,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
             throw Slow($"has not heard {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, and still takes it for its leader");
     }
 
-    private void OnLeaderHeard(in Heard heard, in Stance before, TimeSpan now)
+    private void OnLeaderHeard(in ReceivedFrame heard, in RoleState before, TimeSpan now)
     {
         _leaderMayBeHeardAt = _mayWaitSince = now;
         _hasGivenWay = false;
@@ -90,7 +90,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
             throw Slow($"has a {heard.Kind} of {heard.From}, which leads term {heard.Term}, and does not follow it");
     }
 
-    private void OnPreVote(in Heard heard, in Stance before)
+    private void OnPreVote(in ReceivedFrame heard, in RoleState before)
     {
         PreVoteResponse answer = heard.As<PreVoteResponse>();
         if (answer.Granted && answer.Term == before.Term + 1 && answer.Candidate == raft.Identity) _granted.Add(heard.From);
@@ -106,7 +106,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// Returns true if a message justifies the node's new term. A pre-vote is about a term that has not begun, and a candidate that no leader has invited must
     /// not disturb a leader that the node still hears from.
     /// </summary>
-    private bool TellsOfTerm(in Heard heard, in Stance before, TimeSpan now) => heard.Term == raft.Term && heard.Kind switch
+    private bool TellsOfTerm(in ReceivedFrame heard, in RoleState before, TimeSpan now) => heard.Term == raft.Term && heard.Kind switch
     {
         MessageKind.PreVoteRequest => false,
         MessageKind.PreVoteResponse => !heard.As<PreVoteResponse>().Granted,

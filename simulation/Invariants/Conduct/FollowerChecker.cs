@@ -20,7 +20,7 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
     /// <param name="stance">The node's state before the frame.</param>
     /// <param name="isRefused">Whether the node has reported that it rejects the frame.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnFrame(in Heard heard, in Stance stance, bool isRefused, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, in RoleState stance, bool isRefused, TimeSpan now)
     {
         if (heard.Term > raft.Term && heard.IsValid && TellsTerm(heard, stance, now))
             throw new ViolationException($"TERM {raft.Id} hears of term {heard.Term} by a {heard.Kind} of {heard.From}, and stays in {raft.Term}");
@@ -28,7 +28,7 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
             throw new ViolationException($"TERM {raft.Id} acts on a {heard.Kind} of {heard.From}, which it has no reason to obey");
     }
 
-    private bool TellsTerm(in Heard heard, in Stance stance, TimeSpan now) => heard.IsOfFollower || heard.Kind switch
+    private bool TellsTerm(in ReceivedFrame heard, in RoleState stance, TimeSpan now) => heard.IsOfFollower || heard.Kind switch
     {
         MessageKind.VoteResponse or MessageKind.StaleTerm => true,
         MessageKind.PreVoteResponse => !heard.As<PreVoteResponse>().Granted,

@@ -38,7 +38,7 @@ internal sealed class PeerViews(RaftNode raft)
     }
 
     /// <summary>Records a frame that a leader has processed, and after which it is still the leader.</summary>
-    public void OnFrame(in Heard heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
     {
         if (Find(heard.From) is not { } peer) return;
         peer.HeardAt = now;

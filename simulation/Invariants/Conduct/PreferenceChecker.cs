@@ -35,7 +35,7 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
     /// </summary>
     private TimeSpan HealthyTime => options.Raft.ElectionTimeoutMax * 3;
 
-    public void OnFrame(in Heard heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
     {
         if (options.PreferredLeaders.Count == 0 || !_raft.IsLeader) return;
         ForgetEarlierTerm();

@@ -62,7 +62,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     }
 
     /// <summary>Records a frame. Call it before the node processes the frame, because the node may respond immediately.</summary>
-    public void BeforeFrame(in Heard heard)
+    public void BeforeFrame(in ReceivedFrame heard)
     {
         _endorsed = null;
         if (heard.Sender.TakesEndorsements) _takeEndorsements.Add(heard.From);
@@ -89,17 +89,17 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         switch (FrameFormat.KindOf(frame))
         {
             case MessageKind.Heartbeat:
-                OnRound(Heard.Read<Heartbeat>(frame).Round);
+                OnRound(ReceivedFrame.Read<Heartbeat>(frame).Round);
                 break;
             case MessageKind.AppendRequest:
-                OnRound(Heard.Read<AppendRequest>(frame).Round);
+                OnRound(ReceivedFrame.Read<AppendRequest>(frame).Round);
                 break;
             case MessageKind.ReadIndexRequest:
-                ReadIndexRequest question = Heard.Read<ReadIndexRequest>(frame);
+                ReadIndexRequest question = ReceivedFrame.Read<ReadIndexRequest>(frame);
                 _asked.TryAdd((target, question.Id), _arrivals);
                 if (question.Endorsement is { } word) JudgeEndorsement(target, word);
                 break;
-            case MessageKind.ReadIndexResponse when Heard.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
+            case MessageKind.ReadIndexResponse when ReceivedFrame.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
                 string what = $"gives {target} a read index";
                 if (!_requests.TryGetValue((target, response.Id), out Arrival request)) throw Wrong($"{what} that it has not asked for");
                 bool isEndorsed = _endorsed == (target, response.Id);

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// <summary>Checks that a node whose disk is idle responds to each valid request from a peer in time. One response may cover several requests.</summary>
 internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait disk)
 {
-    private readonly Debts<(NodeId Peer, MessageKind Kind)> _owed = new();
+    private readonly PendingObligations<(NodeId Peer, MessageKind Kind)> _owed = new();
 
     /// <summary>The response that was sent while the last frame was being processed. Some responses do not wait for the pass.</summary>
     private (NodeId Peer, MessageKind Kind) _sentAtOnce;
@@ -22,7 +22,7 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <param name="heard">A valid frame that the node has not rejected as impossible.</param>
     /// <param name="before">The node's state before the frame.</param>
     /// <param name="vote">The vote that the node reports having responded with, if the frame came from a candidate.</param>
-    public void OnFrame(in Heard heard, in Stance before, VoteAnswered? vote)
+    public void OnFrame(in ReceivedFrame heard, in RoleState before, VoteAnswered? vote)
     {
         MessageKind? answer = heard.Kind switch
         {

@@ -16,7 +16,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
 
     public bool IsStopping { get; set; }
 
-    public void OnUpset() => _upsets++;
+    public void OnDisruption() => _upsets++;
 
     /// <summary>
     /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is

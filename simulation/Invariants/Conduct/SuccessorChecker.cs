@@ -31,7 +31,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
 
     private TimeSpan LongTime => options.ElectionTimeoutMax * 2;
 
-    public void OnFrame(in Heard heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
     {
         if (heard.Kind == MessageKind.OrderRequest) OnOrder(heard.As<OrderRequest>().Order, now);
         if (heard.Kind == MessageKind.MemoryNotice && heard.As<MemoryNotice>() is { ReportsFullDisk: true } notice)
@@ -49,7 +49,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     public void OnNamed(NodeId target, TimeSpan now) => _namedAt[target] = now;
 
     /// <summary>Called after each input and each pass.</summary>
-    public void OnStep(in Stance before, TimeSpan now)
+    public void OnStep(in RoleState before, TimeSpan now)
     {
         if (!_raft.IsLeader) return;
         if (_logEnd.Term != _raft.Term) _logEnd = (_raft.Term, now, 0, 0);
@@ -60,7 +60,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     }
 
     /// <summary>A leader whose removal is committed tells a successor to campaign, without a transfer.</summary>
-    public void OnTimeoutNow(NodeId target, in Stance before, TimeSpan now)
+    public void OnTimeoutNow(NodeId target, in RoleState before, TimeSpan now)
     {
         if (before is { Role: Role.Leader, TransferTarget.IsNone: true } && !_raft.Membership.IsVoter(node.Id) && !IsRecent(_namedAt, target, now))
             Check(target, now);

@@ -18,7 +18,7 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
         if (kind is not (MessageKind.AppendRequest or MessageKind.Heartbeat or MessageKind.SnapshotChunk) || peers.Find(target) is not { } peer) return;
         peer.SentAt = now;
         if (kind != MessageKind.AppendRequest || peer.IsDoubtful) return;
-        AppendRequest append = Heard.Read<AppendRequest>(frame);
+        AppendRequest append = ReceivedFrame.Read<AppendRequest>(frame);
         if (append.EntryCount > 0 && append.Previous.Index < peer.Acknowledged)
             throw new ViolationException($"COST {raft.Id} sends {target} entry {append.Previous.Index + 1}, which has acknowledged {peer.Acknowledged}");
     }

@@ -17,7 +17,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
     /// <param name="before">The node's state before the request.</param>
     /// <param name="told">The response that the node reports having given, or null if it gave none.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnRequest(in Heard heard, in Stance before, VoteAnswered? told, TimeSpan now)
+    public void OnRequest(in ReceivedFrame heard, in RoleState before, VoteAnswered? told, TimeSpan now)
     {
         bool isPreVote = heard.Kind == MessageKind.PreVoteRequest;
         (LogPosition last, NodeIdentity voter, bool isInvited) = Read(heard);
@@ -47,7 +47,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         if (!hasReason) throw new ViolationException($"WAIT {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term} without a reason: '{refusal}'");
     }
 
-    private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in Heard heard)
+    private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame heard)
     {
         if (heard.Kind == MessageKind.PreVoteRequest && heard.As<PreVoteRequest>() is var question) return (question.LastLog, question.Voter, false);
         VoteRequest request = heard.As<VoteRequest>();

@@ -82,7 +82,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         _hasRejected = true;
         if (write.Recovery is not (null or RecoveryReason.None)) _copy = null;
         if (_mayHaveLeftovers) return;
-        if (write.DropBefore is null) OnGivenBack();
+        if (write.DropBefore is null) OnSpaceReleased();
         if (_rejections == 0 || !IsNamed(_rejected.File, ".log")) return;
         byte[] left = new byte[_rejected.Length];
         disk.Peek(_rejected.File, _rejected.Offset, left);
@@ -92,7 +92,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
             throw new ViolationException($"DUR {node} leaves a part of a refused write at {_rejected.Offset} of {_rejected.File} (D7)");
     }
 
-    public void OnGivenBack()
+    public void OnSpaceReleased()
     {
         if (!_mayHaveLeftovers && CountSpares() > 0) throw new ViolationException($"ROOM {node} is short of room, and keeps a segment for later use");
     }

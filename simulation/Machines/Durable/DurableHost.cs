@@ -41,7 +41,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     }
 
     /// <summary>Returns the durable form of a state machine with its directories, or the state machine itself if its release is not durable.</summary>
-    public (IStateMachine Machine, IStateDirectories? Directories) Wrap(MachineBooks books, IStateMachine machine)
+    public (IStateMachine Machine, IStateDirectories? Directories) Wrap(StateMachineChecker books, IStateMachine machine)
     {
         if (books.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code) || code.Version < books.DurableFrom)
             return (machine, null);

@@ -18,18 +18,18 @@ namespace DEngine.Simulation.Machines.Outages;
 /// </summary>
 internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNode node, HostTenure? tenure, DeterministicRandom random)
 {
-    private readonly OutsideOutage _outage = OutsideOutage.Draw(plan, chance: 1);
+    private readonly ExternalSystemOutage _outage = ExternalSystemOutage.Draw(plan, chance: 1);
     private DeterministicRandom _random = random;
     private Courier[] _couriers = [];
     private long _term;
     private long _unappliedMax;
     private TimeSpan _ordersAt;
 
-    private MachineBooks Books => world.Machine!;
+    private StateMachineChecker Books => world.Machine!;
 
     /// <summary>Returns a node's main service and its partner, or null unless both are running.</summary>
     public static Replica[]? PairOf(SimulatedNode node) =>
-        node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(OwnMachine.PartnerName) is { Outage: null } partner ? [own, partner] : null;
+        node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(MachineDefinition.PartnerName) is { Outage: null } partner ? [own, partner] : null;
 
     public static RelayService.Tally TallyOf(Replica replica) => ((RelayService)replica.Code!.Machine).State;
 
@@ -52,7 +52,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         Books.Backlog.Judge(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
 
         if (tenure?.IsActive ?? true) Array.ForEach(_couriers, Run);
-        if (!Books.MayWorkUnasked || world.Queue.Now < _ordersAt) return;
+        if (!Books.MayRunTimersAndCalls || world.Queue.Now < _ordersAt) return;
         _ordersAt = world.Queue.Now + _random.Between(TimeSpan.Zero, plan.Node.Raft.ElectionTimeoutMax);
         node.Submit(partner, CallText.Read(RelayService.OrderText));
     }
@@ -63,11 +63,11 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
     /// </summary>
     private void Run(Courier courier)
     {
-        if (!node.IsUnderWay(courier.Report) && courier.Cursor.Progress is { } progress) courier.Report = node.Submit(courier.From, progress);
-        if (node.IsUnderWay(courier.Delivery)) return;
+        if (!node.IsInProgress(courier.Report) && courier.Cursor.Progress is { } progress) courier.Report = node.Submit(courier.From, progress);
+        if (node.IsInProgress(courier.Delivery)) return;
         if (courier.Sent is { } sent && sent == courier.Cursor.Next() && TallyOf(courier.To).Taken >= ParcelIn(sent, courier.From).Number)
         {
-            if (courier.From.Name == OwnMachine.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
+            if (courier.From.Name == MachineDefinition.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
             courier.Cursor.OnHandled();
             world.Contents.Add(Quantity.RelayedEvents);
             world.Floods.OnOtherCause();

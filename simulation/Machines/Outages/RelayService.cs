@@ -30,7 +30,7 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
     }
 
     /// <summary>The definition of the two services. No time is skipped, because only the main state machine's clock can skip.</summary>
-    public static OwnMachine Pair { get; } = new(() => new RelayService(), _ => OrderText, () => _ => { })
+    public static MachineDefinition Pair { get; } = new(() => new RelayService(), _ => OrderText, () => _ => { })
     {
         IsService = true,
         NeedsNewCluster = true,

@@ -63,7 +63,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     }
 
     /// <summary>The variant in which all nodes run one release and none halts, so its backups are restored.</summary>
-    public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
+    public static MachineDefinition Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
     {
         IsService = true,
         MayRequireAuthentication = true,
@@ -74,7 +74,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     /// <summary>
     /// The variant in which nodes are upgraded and rolled back, commands and timers halt all nodes, and individual nodes halt because of a local fault.
     /// </summary>
-    public static OwnMachine Faults { get; } = Plain with { MakeCommand = dice => Draw(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
+    public static MachineDefinition Faults { get; } = Plain with { MakeCommand = dice => Draw(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
 
     public IStateMachine With(MachineForms forms) => new AlarmService(((IVersionedStateMachine)this).Version, forms);
 

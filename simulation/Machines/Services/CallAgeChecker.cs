@@ -23,7 +23,7 @@ internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, Simulat
     /// <param name="began">The true time at which the pass began.</param>
     public void OnPass(TimeSpan began)
     {
-        if (world.Machine!.MayWorkUnasked) _passAt = began + Skipped;
+        if (world.Machine!.MayRunTimersAndCalls) _passAt = began + Skipped;
     }
 
     /// <param name="call">The call whose attempt starts.</param>

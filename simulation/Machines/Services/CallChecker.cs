@@ -17,7 +17,7 @@ internal sealed class CallChecker
     private readonly SortedDictionary<string, (CallId Id, TimeSpan MadeAt, long Term, object Request)> _pending = new(StringComparer.Ordinal);
 
     /// <summary>Checks the result that the service gets for a pending call.</summary>
-    public void OnResult(TimeSpan time, long term, KeptCommand result, object request, OutsideWorld outside)
+    public void OnResult(TimeSpan time, long term, KeptCommand result, object request, ExternalSystem outside)
     {
         if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
             throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");

@@ -39,7 +39,7 @@ internal static class CallText
     public static ServiceCommand.Call Read(byte[] text)
     {
         int colon = Array.IndexOf(text, (byte)':');
-        if (colon < 0) throw new FormatException($"A service command must be written as NAME:JSON, not {OwnMachine.Escape(text)}.");
+        if (colon < 0) throw new FormatException($"A service command must be written as NAME:JSON, not {MachineDefinition.Escape(text)}.");
         string[] names = Encoding.UTF8.GetString(text, 0, colon).Split('/', 2);
         return new ServiceCommand.Call(names[0], names is [_, var key] ? key : "", text.AsMemory(colon + 1), IsRemote: false);
     }

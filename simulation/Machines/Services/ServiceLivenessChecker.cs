@@ -32,7 +32,7 @@ internal static class ServiceLivenessChecker
     public static string FindUndone(SimulatedWorld world, TimeSpan patience)
     {
         if (world.Machine is not { } books) return "";
-        books.MayWorkUnasked = true;
+        books.MayRunTimersAndCalls = true;
         if (BacklogDrainChecker.FindBacklog(world, patience) is { Length: > 0 } backlog) return backlog;
         for (int turn = 0; turn < Turns; turn++)
         {
@@ -41,7 +41,7 @@ internal static class ServiceLivenessChecker
             if (FindLateTimer(world, patience) is { Length: > 0 } late) return late;
         }
 
-        books.MayWorkUnasked = false;
+        books.MayRunTimersAndCalls = false;
 
         // The last parcels cause further parcels in response.
         for (int turn = 0; turn < Turns; turn++)
@@ -63,7 +63,7 @@ internal static class ServiceLivenessChecker
     /// <returns>A description of a call that does not end, or an empty string if all have ended.</returns>
     public static string FindEndlessCall(SimulatedWorld world, TimeSpan patience)
     {
-        MachineBooks books = world.Machine!;
+        StateMachineChecker books = world.Machine!;
         List<PendingCall> calls = [.. books.Data.PendingCalls.All];
         while (calls.Count > 0)
         {
@@ -84,7 +84,7 @@ internal static class ServiceLivenessChecker
         if (world.LeaderOr(-1) is not (>= 0 and var position) || world.Nodes[position] is not { Node: { } leader, OwnReplica.Code: { } code }) return false;
         if ((code.Service?.Messages.Find(call.Message) as CallType)?.Queue?.Find(call.Id) is not { IsRejected: true }) return false;
         return world.Nodes.ToArray().Any(node => !node.IsWitness && leader.Raft.Membership.IsMember(node.Id)
-            && (leader.Machines!.Set.Registry.CodeOf(node.Id, OwnMachine.Name)?.Version ?? 0) < code.Version);
+            && (leader.Machines!.Set.Registry.CodeOf(node.Id, MachineDefinition.Name)?.Version ?? 0) < code.Version);
     }
 
     /// <summary>
@@ -93,7 +93,7 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static string FindLateTimer(SimulatedWorld world, TimeSpan patience)
     {
-        MachineBooks books = world.Machine!;
+        StateMachineChecker books = world.Machine!;
         ServiceTime time = TimeOf(world);
         while (books.Data.Timers.NextAt(time) is { } timer && timer.IsDueAt(time))
         {
@@ -112,7 +112,7 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static ServiceTime TimeOf(SimulatedWorld world)
     {
-        MachineBooks books = world.Machine!;
+        StateMachineChecker books = world.Machine!;
         if (books.Data.Timers.Dated.Count == 0 || world.LeaderOr(-1) is not (>= 0 and var position)) return new(books.Time, DateMs: 0);
         SimulatedNode leader = world.Nodes[position];
         return leader.Node!.ServiceTimeAt(leader.Now).Add(books.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with { Elapsed = books.Time };
@@ -123,7 +123,7 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan patience)
     {
-        MachineBooks books = world.Machine!;
+        StateMachineChecker books = world.Machine!;
         ServiceTime now = TimeOf(world);
         TimeSpan skip = books.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now)).LastOrDefault(left => left <= books.Own.TimeSkipMax);
         if (world.Clients is not [var client, ..] || skip <= TimeSpan.Zero) return;

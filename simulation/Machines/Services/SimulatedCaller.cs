@@ -27,7 +27,7 @@ internal sealed class SimulatedCaller
     private readonly SimulatedNode _node;
     private readonly ServiceCore _service;
     private readonly HostTenure? _tenure;
-    private readonly OutsideOutage _outage;
+    private readonly ExternalSystemOutage _outage;
     private readonly TimeSpan _timeout;
     private readonly int _concurrency;
     private readonly RetryBackoff _pauses;
@@ -62,7 +62,7 @@ internal sealed class SimulatedCaller
 
     private CallTimeChecker Times => new(_service, _node.Node!.Raft.TermStartIndex);
 
-    public static OutsideOutage OutageOf(RunPlan plan) => OutsideOutage.Draw(plan, OutageChance);
+    public static ExternalSystemOutage OutageOf(RunPlan plan) => ExternalSystemOutage.Draw(plan, OutageChance);
 
     /// <summary>Whether an attempt of this process has returned an outcome for a call.</summary>
     public bool HasOutcome(CallId id) => _answered.Contains(id);
@@ -96,7 +96,7 @@ internal sealed class SimulatedCaller
         foreach (CallType type in Types)
         {
             while (type.Queue!.NextOffer(Now) is { } refused) Offer(type, refused);
-            while (_world.Machine!.MayWorkUnasked && type.Queue.Next(Now) is { } tried) Begin(type, tried);
+            while (_world.Machine!.MayRunTimersAndCalls && type.Queue.Next(Now) is { } tried) Begin(type, tried);
             if (HasSlotForRetry(type.Queue)) _checker.OnFreeSlot(type.Name, Now, _limits.Of(StepLimit.DownFailures, DownFailures), NeedsRetry);
         }
     }
@@ -106,7 +106,7 @@ internal sealed class SimulatedCaller
     /// <summary>Retries may use three quarters of the slots. If that is more than one slot, inherited calls must not take all of them.</summary>
     private bool HasSlotForRetry(CallQueue queue)
     {
-        if (!_world.Machine!.MayWorkUnasked || _service.IsCongested || queue.IsFull) return false;
+        if (!_world.Machine!.MayRunTimersAndCalls || _service.IsCongested || queue.IsFull) return false;
         TriedCall[] running = [.. _attempts.Where(attempt => attempt.Queue == queue && !attempt.Tried.IsRejected).Select(static attempt => attempt.Tried)];
         TriedCall[] retries = Array.FindAll(running, static tried => tried.IsRetry);
         int retriesMax = Math.Max(1, _concurrency * 3 / 4);
@@ -218,7 +218,7 @@ internal sealed class SimulatedCaller
         }
 
         bool keepsWaiting = _tenure is not { HasStopped: true };
-        if (keepsWaiting && (Now < attempt.ProposedAt + _timeout || _node.IsUnderWay(attempt.Proposal))) return false;
+        if (keepsWaiting && (Now < attempt.ProposedAt + _timeout || _node.IsInProgress(attempt.Proposal))) return false;
         if (keepsWaiting && !_node.IsLeader && attempt.Proposals < FollowerProposalsMax)
         {
             Propose(attempt);

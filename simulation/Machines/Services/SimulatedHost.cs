@@ -33,7 +33,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     /// <summary>The operator's last admin request, which may be sent again.</summary>
     private ServiceCommand.Resolve? _order;
 
-    private MachineBooks Books => world.Machine!;
+    private StateMachineChecker Books => world.Machine!;
 
     /// <summary>Runs the application. Call it before each pass of the node.</summary>
     public void Run()
@@ -56,7 +56,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         {
             Finish(handler);
             if (tenure?.IsActive ?? true) Begin(handler);
-            if (!node.IsUnderWay(handler.Report) && handler.Cursor.Progress is { } progress) handler.Report = node.Submit(node.OwnReplica!, progress);
+            if (!node.IsInProgress(handler.Report) && handler.Cursor.Progress is { } progress) handler.Report = node.Submit(node.OwnReplica!, progress);
         }
     }
 

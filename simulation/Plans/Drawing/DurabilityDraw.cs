@@ -23,7 +23,7 @@ internal static class DurabilityDraw
         // The files matter only at a startup that follows a checkpoint, so both have to be frequent.
         FaultKind restart = random.Chance(0.5) ? FaultKind.Crash : FaultKind.PowerLoss;
         long entries = Math.Min(plan.Node.Snapshots.EntriesMax, random.Between(10, 60));
-        OwnMachine machine = plan.Machine ?? (random.Chance(0.4) ? Ledger.Own : random.Chance(0.5) ? Meter.Faults : Meter.Releases);
+        MachineDefinition machine = plan.Machine ?? (random.Chance(0.4) ? Ledger.Own : random.Chance(0.5) ? Meter.Faults : Meter.Releases);
         return plan with
         {
             Machine = machine,

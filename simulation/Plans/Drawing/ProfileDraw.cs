@@ -20,7 +20,7 @@ internal static class ProfileDraw
     }
 
     /// <summary>Adjusts the plan so that the run exercises its forced features heavily. Call it after all features are selected.</summary>
-    public static RunPlan Press(RunPlan plan)
+    public static RunPlan Stress(RunPlan plan)
     {
         if (plan.Profile.IsNone) return plan;
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Profile, 1);

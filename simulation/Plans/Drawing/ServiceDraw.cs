@@ -19,7 +19,7 @@ internal static class ServiceDraw
         if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;
 
         // The idempotency keys of two services that respond to each other would outgrow a small disk.
-        OwnMachine machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults;
+        MachineDefinition machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults;
         if (plan is { IsForming: true, OldNodes: 0, Disk.CapacityBytes: long.MaxValue } && random.Chance(PairShare)) machine = RelayService.Pair;
 
         // A new cluster on the current release accepts calls from the start. Other clusters accept them once an operator has raised the feature level.

@@ -10,7 +10,7 @@ internal static class LoadRegimes
     /// Sets up many impatient clients, mostly at followers, and very small queues. Requests that are forwarded to the leader are rejected, duplicated and
     /// overtaken by their own response, and clients receive rejections that they must not trust.
     /// </summary>
-    public static RunPlan Crowd(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
+    public static RunPlan Overload(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
     {
         Workload = plan.Workload with
         {

@@ -50,7 +50,7 @@ internal static class Swarm
             < 7 => LeadershipRegimes.SplitLeaders(plan, scale, ref random),
             < 9 => LeadershipRegimes.MovingLeaders(plan, ref random),
             < 12 => LeadershipRegimes.LeasesAtTheEdge(plan, ref random),
-            < 13 => LoadRegimes.Crowd(plan, scale, ref random),
+            < 13 => LoadRegimes.Overload(plan, scale, ref random),
             < 16 => LoadRegimes.FrequentRestarts(plan, scale, ref random),
             16 => LoadRegimes.Lockstep(plan, scale, ref random),
             17 => CorruptionFaultProfiles.LeaveGaps(plan, scale, ref random),

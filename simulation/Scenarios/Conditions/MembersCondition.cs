@@ -19,7 +19,7 @@ internal sealed record ReplacedCondition(string Text, int Node) : Condition(Text
 }
 
 /// <summary>Holds if a node has discovered that its data directory is a stale copy.</summary>
-internal sealed record OlderImageCondition(string Text, int Node) : Condition(Text)
+internal sealed record StaleCopyCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.Standing: DirectoryStanding.OlderImage };
 

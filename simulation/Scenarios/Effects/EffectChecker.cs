@@ -14,7 +14,7 @@ internal sealed class EffectChecker
     private readonly SimulatedWorld _world;
     private readonly Tally _tally;
     private readonly List<(int Line, Func<bool> HasHappened, string Reason)> _awaited = [];
-    private readonly List<Hindrance> _hindrances = [];
+    private readonly List<OngoingFault> _hindrances = [];
 
     public EffectChecker(Scenario scenario, SimulatedWorld world, Tally tally)
     {
@@ -39,7 +39,7 @@ internal sealed class EffectChecker
         Reject(line, Obstacles.To(step, _world));
         AwaitEffect(line, step);
         _hindrances.RemoveAll(hindrance => hindrance.TryEnd());
-        if (Hindrance.Of(step, _world) is { } begun)
+        if (OngoingFault.Of(step, _world) is { } begun)
         {
             _hindrances.Add(begun);
             Await(line, () => begun.HasHindered, begun.Reason);

@@ -87,7 +87,7 @@ internal sealed class ConditionParser(RunPlan plan)
             case "replaced":
                 return node => new ReplacedCondition($"{Name(node)} replaced", node);
             case "older-image":
-                return node => new OlderImageCondition($"{Name(node)} older-image", node);
+                return node => new StaleCopyCondition($"{Name(node)} older-image", node);
             case "outdated":
                 return node => new OutdatedCondition($"{Name(node)} outdated", node);
             case "level":

@@ -17,8 +17,8 @@ internal static class LinkShapes
         for (int node = 0; node < nodes; node++)
         {
             if (cut.SetEquals(Shapes.Isolate(nodes, node))) return $"isolate n{node + 1}";
-            if (cut.SetEquals(Shapes.Deafen(nodes, node))) return $"deafen n{node + 1}";
-            if (cut.SetEquals(Shapes.Silence(nodes, node))) return $"silence n{node + 1}";
+            if (cut.SetEquals(Shapes.IncomingLinks(nodes, node))) return $"deafen n{node + 1}";
+            if (cut.SetEquals(Shapes.OutgoingLinks(nodes, node))) return $"silence n{node + 1}";
         }
 
         for (int node = 0; node < nodes; node++)

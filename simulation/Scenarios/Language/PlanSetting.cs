@@ -267,7 +267,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         return plan with { NodeCount = nodes, Aftermath = new Aftermath[nodes] };
     }
 
-    private static string WordOf(OwnMachine? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
+    private static string WordOf(MachineDefinition? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
 
@@ -280,7 +280,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static SecondMachine ReadSecondMachine(Words words) =>
         words.Skip("durable") ? SecondMachine.Durable : YesNo(words) ? SecondMachine.Yes : SecondMachine.No;
 
-    private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
+    private static MachineDefinition? ReadMachine(MachineDefinition? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 

@@ -17,10 +17,10 @@ internal static class ProposalText
     private static readonly string[] Aims = ["", "before", "at", "after"];
 
     /// <summary>Formats a command's bytes for display.</summary>
-    public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
+    public static string Show(ReadOnlySpan<byte> command) => MachineDefinition.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
 
-    /// <param name="escaped">The complete command, escaped with <see cref="OwnMachine.Escape"/>.</param>
-    public static string WriteCommand(string escaped) => OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
+    /// <param name="escaped">The complete command, escaped with <see cref="MachineDefinition.Escape"/>.</param>
+    public static string WriteCommand(string escaped) => MachineDefinition.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
 
     /// <param name="timeSkip">How far the state machine's clock skips ahead before the <c>add</c> operation.</param>
     public static string WriteSkip(TimeSpan timeSkip) => timeSkip > TimeSpan.Zero ? $" {Skipping} {Times.Write(timeSkip)}" : "";
@@ -36,7 +36,7 @@ internal static class ProposalText
         return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is not an aim; use 'before', 'at' or 'after'");
     }
 
-    /// <returns>The complete command, escaped with <see cref="OwnMachine.Escape"/>.</returns>
+    /// <returns>The complete command, escaped with <see cref="MachineDefinition.Escape"/>.</returns>
     public static string ReadCommand(Words words)
     {
         string word = words.Next("a command");
@@ -46,7 +46,7 @@ internal static class ProposalText
         byte[] command;
         try
         {
-            command = OwnMachine.Unescape(word);
+            command = MachineDefinition.Unescape(word);
         }
         catch (FormatException)
         {
@@ -56,7 +56,7 @@ internal static class ProposalText
         if (!isJson) return word;
         byte[] whole = [.. command, 0, 0, 0, 0];
         BinaryPrimitives.WriteUInt32LittleEndian(whole.AsSpan(command.Length), Crc32C.Compute(command));
-        return OwnMachine.Escape(whole);
+        return MachineDefinition.Escape(whole);
     }
 
     private static bool HasChecksum(ReadOnlySpan<byte> command) =>

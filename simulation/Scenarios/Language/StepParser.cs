@@ -52,8 +52,8 @@ internal sealed class StepParser(RunPlan plan)
         ["restore"] = words => new RestoreStep(words.Node(plan), words.Skip("formed"), words.For()),
         ["cut"] = words => new CutStep(ReadCut(words), words.For()),
         ["isolate"] = words => new CutStep(Shapes.Isolate(plan.NodeCount, words.Node(plan), words.Skip("but") ? words.Node(plan) : -1), words.For()),
-        ["deafen"] = words => new CutStep(Shapes.Deafen(plan.NodeCount, words.Node(plan)), words.For()),
-        ["silence"] = words => new CutStep(Shapes.Silence(plan.NodeCount, words.Node(plan)), words.For()),
+        ["deafen"] = words => new CutStep(Shapes.IncomingLinks(plan.NodeCount, words.Node(plan)), words.For()),
+        ["silence"] = words => new CutStep(Shapes.OutgoingLinks(plan.NodeCount, words.Node(plan)), words.For()),
         ["clog"] = words => new ClogStep(ReadCut(words), words.For()),
         ["pass"] = words => new PassStep(words.Links(plan)),
         ["release"] = ReadRelease,
@@ -85,12 +85,12 @@ internal sealed class StepParser(RunPlan plan)
         return isSwap ? new SwapStep(node, other, words.For()) : new MisplaceStep(node, other, words.For());
     }
 
-    private EstrangeStep ReadEstranged(Words words)
+    private ForeignDirectoryStep ReadEstranged(Words words)
     {
         int node = words.Node(plan);
         int entries = words.Times();
         words.Expect("term");
-        return new EstrangeStep(node, entries, words.Number("term", 1, long.MaxValue), words.For());
+        return new ForeignDirectoryStep(node, entries, words.Number("term", 1, long.MaxValue), words.For());
     }
 
     private Step ReadCrash(Words words)

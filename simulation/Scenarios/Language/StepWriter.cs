@@ -65,7 +65,7 @@ internal static class StepWriter
         SwapStep swap => $"swap n{swap.Node + 1} n{swap.Other + 1}{For(swap.Down)}",
         BackupStep backup => $"backup n{backup.Node + 1}{(backup.IsOfDirectory ? " directory" : "")}",
         RestoreStep restore => $"restore n{restore.Node + 1}{(restore.IsFormed ? " formed" : "")}{For(restore.Down)}",
-        EstrangeStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{For(estrange.Down)}",
+        ForeignDirectoryStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{For(estrange.Down)}",
         RuleStep rule => $"{rule.Action.ToString().ToLowerInvariant()} {WriteLinks(rule.Links)}{(rule.Kind is { } kind ? $" {kind}" : "")}",
         PassStep pass => $"pass {WriteLinks(pass.Links)}",
         ReleaseStep release => WriteRelease(release),

@@ -29,7 +29,7 @@ internal sealed record SwapStep(int Node, int Other, TimeSpan Down) : NodeStep(N
 /// <param name="Entries">How many entries were proposed in that cluster.</param>
 /// <param name="Term">The term in which that cluster was formed, or a later one.</param>
 /// <param name="Down">How long the process is down.</param>
-internal sealed record EstrangeStep(int Node, int Entries, long Term, TimeSpan Down) : NodeStep(Node);
+internal sealed record ForeignDirectoryStep(int Node, int Entries, long Term, TimeSpan Down) : NodeStep(Node);
 
 /// <summary>An operator takes a backup of a node. When the run ends, the backup is restored into a new cluster and checked.</summary>
 /// <param name="Node">The node to back up.</param>

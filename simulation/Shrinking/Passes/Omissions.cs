@@ -129,7 +129,7 @@ internal sealed class Omissions(Attempts attempts)
     private bool TryWith(Decision framed, Decision earlier)
     {
         Candidate candidate = Best.Replace(framed, earlier);
-        if (candidate.HasDouble()) return false;
+        if (candidate.HasDuplicateFate()) return false;
         foreach (Decision dropped in candidate.Decisions.Where(d => d.IsOperation))
         {
             if (attempts.Try(candidate.Where(d => d != dropped))) return true;

@@ -51,7 +51,7 @@ internal static class Simplifications
         MisplaceStep s => [new WipeStep(s.Node, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
         SwapStep s => [new MisplaceStep(s.Node, s.Other, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
         RestoreStep s => [new WipeStep(s.Node, s.Down), .. OfDuration(s.Down).Select(down => s with { Down = down })],
-        EstrangeStep s => [
+        ForeignDirectoryStep s => [
             new WipeStep(s.Node, s.Down),
             .. Rounding.Smaller(s.Entries, 1).Select(entries => s with { Entries = (int)entries }),
             .. Rounding.Smaller(s.Term, 1).Select(term => s with { Term = term }),

@@ -38,13 +38,13 @@ internal sealed record DirectoryTruth
     /// <summary>
     /// Whether the directory is a stale copy. Another copy has been in use since this one was taken, and this one lacks whatever that copy promised.
     /// </summary>
-    public bool IsOlderImage { get; init; }
+    public bool IsStaleCopy { get; init; }
 
     /// <summary>Whether any synced data has been corrupted.</summary>
     public bool IsRotten { get; init; }
 
     /// <summary>The damage since the last completed startup.</summary>
-    public PastHarm Harm { get; init; }
+    public PastDamage Harm { get; init; }
 
     /// <summary>Whether a startup has failed because of corruption, so that the directory is not started again.</summary>
     public bool IsBroken { get; init; }
@@ -53,5 +53,5 @@ internal sealed record DirectoryTruth
     public bool IsGivenUp { get; init; }
 
     /// <summary>The directory's latest incarnation, or null if it has had none.</summary>
-    public DirectoryPast? Past { get; init; }
+    public DirectoryIncarnation? Past { get; init; }
 }

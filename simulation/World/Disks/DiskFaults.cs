@@ -52,7 +52,7 @@ internal sealed class DiskFaults : IDiskFaults
     public PowerCutChecker? Cuts { get; set; }
 
     /// <inheritdoc cref="Files"/>
-    public SpareChecker? Spares { get; set; }
+    public FallbackCheckpointChecker? Spares { get; set; }
 
     /// <summary>The value that <see cref="TakeWriteRejection"/> would return.</summary>
     public bool HasRejected => _hasRejected;
@@ -222,7 +222,7 @@ internal sealed class DiskFaults : IDiskFaults
     }
 
     /// <summary>Returns how many consecutive bytes from an offset are outside the unconfirmed groups. The result is at least 1.</summary>
-    public int CountWitnessed(string file, long offset, int count)
+    public int CountConfirmed(string file, long offset, int count)
     {
         int witnessed = 1;
         while (witnessed < count && IsWitnessed(file, offset + witnessed)) witnessed++;

@@ -42,7 +42,7 @@ internal sealed class WatchedLog(
     public void GiveBack()
     {
         log.GiveBack();
-        files.OnGivenBack();
+        files.OnSpaceReleased();
     }
 
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => log.Open(onEntry, snapshot);

@@ -48,7 +48,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
         Forgery.SecondHandOver => IsLedByAnother && !_hearer.IsLeader,
         Forgery.UnreadableMembers or Forgery.MisfitChunk => IsLeading,
         Forgery.ChangedEntry or Forgery.DeniedEntry => IsLeading && _hearer.CommitIndex > 0 && _hearer.AgreedIndex >= _hearer.CommitIndex,
-        Forgery.WrongMajority => IsLeading && hearer.Node!.AppliedIndex > 0 && !hearer.HasGoneWrong && !liar.HasGoneWrong,
+        Forgery.WrongMajority => IsLeading && hearer.Node!.AppliedIndex > 0 && !hearer.HasDiverged && !liar.HasDiverged,
         Forgery.UnstartedRound or Forgery.UnmadeEntry or Forgery.UnsentEntry => _hearer.IsLeader,
         Forgery.StolenRead or Forgery.StolenCommand => IsLedByAnother && !_hearer.IsLeader,
         Forgery.UnaskedFill => !hearer.Node!.IsFilling,
@@ -123,11 +123,11 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
                 MessageEncoder.Write(_frame, new VoteResponse(term, Granted: true, new NodeIdentity((ulong)by), liar.Identity));
                 break;
             case Forgery.StolenRead:
-                if (network.LastQuestion(hearer.Position, MessageKind.ReadIndexRequest) is { } read)
+                if (network.LastRequestId(hearer.Position, MessageKind.ReadIndexRequest) is { } read)
                     MessageEncoder.Write(_frame, new ReadIndexResponse(read, 0));
                 break;
             case Forgery.StolenCommand:
-                if (network.LastQuestion(hearer.Position, MessageKind.ForwardedCommand) is { } command)
+                if (network.LastRequestId(hearer.Position, MessageKind.ForwardedCommand) is { } command)
                     MessageEncoder.Write(_frame, new ForwardedResult(command, CommandStatus.Applied));
                 break;
             case Forgery.UnaskedFill:

@@ -61,7 +61,7 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
 
     private bool Has(string field) => step.Numbers.ContainsKey(field);
 
-    private ulong IdOf(MessageKind question) => Has("id") ? Id : world.Network.LastQuestion(receiver.Position, question) ?? 0;
+    private ulong IdOf(MessageKind question) => Has("id") ? Id : world.Network.LastRequestId(receiver.Position, question) ?? 0;
 
     private SnapshotId SnapshotOf(SimulatedNode leader) => Has("size") ? new SnapshotId(step.Position, Number("size"), Checksum: 0) : leader.Node!.Raft.Snapshot;
 

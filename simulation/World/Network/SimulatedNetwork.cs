@@ -117,7 +117,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     }
 
     /// <summary>Returns the id of the last request of a kind that a node has sent, or null if it has sent none.</summary>
-    public ulong? LastQuestion(int from, MessageKind kind) => _questions.TryGetValue((from, kind), out ulong id) ? id : null;
+    public ulong? LastRequestId(int from, MessageKind kind) => _questions.TryGetValue((from, kind), out ulong id) ? id : null;
 
     /// <summary>Returns whether the link is currently cut.</summary>
     public bool IsCut(int from, int to) => _links[from, to].Cuts > 0;

@@ -56,7 +56,7 @@ internal sealed partial class SimulatedNode
 
         OnRotten(place.File);
         DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, Position, where);
-        int count = Faults.CountWitnessed(place.File, place.Offset, Math.Min(bytes, content.Length - (int)place.Offset));
+        int count = Faults.CountConfirmed(place.File, place.Offset, Math.Min(bytes, content.Length - (int)place.Offset));
         for (int bit = 0; bit < 8 * count; bit++)
         {
             if (random.Chance(0.5)) Disk.FlipBit(place.File, place.Offset + (bit / 8), bit % 8);
@@ -68,7 +68,7 @@ internal sealed partial class SimulatedNode
     /// <summary>
     /// Makes the given number of bytes of a page unreadable, starting at one of its values. The page's summary is spared, because every startup needs it.
     /// </summary>
-    public void Wear(long value, int bytes)
+    public void AddBadSector(long value, int bytes)
     {
         if (Node is null || Pages?.LocateValue(value) is not { } place || !Disk.Exists(place.File)) return;
         OnRotten(place.File);
@@ -100,7 +100,7 @@ internal sealed partial class SimulatedNode
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
-    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastHarm.None) || HasLostValue;
+    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastDamage.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
     public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
@@ -113,7 +113,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
-        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastHarm.None);
+        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastDamage.None);
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 

@@ -43,10 +43,10 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Whether the data directory belongs to this node and this cluster, and is not a stale copy. Only then may the other nodes count it.</summary>
-    public bool HasOwnDirectory => _truth is { IsOlderImage: false } && _truth.Owner == Position && !IsEstranged;
+    public bool HasOwnDirectory => _truth is { IsStaleCopy: false } && _truth.Owner == Position && !HasForeignDirectory;
 
     /// <summary>Whether the data directory belongs to another cluster of the same name, so that its contents cannot be checked against this cluster.</summary>
-    public bool IsEstranged => _truth.Home != _world;
+    public bool HasForeignDirectory => _truth.Home != _world;
 
     /// <summary>Whether the data directory has ever been replaced by a different directory or a stale copy.</summary>
     public bool HasChangedDirectory => _left.Count > 0;
@@ -92,13 +92,13 @@ internal sealed partial class SimulatedNode
         {
             // No other node can detect this rollback, because the directory has the incarnation that they know.
             byte[] identity = Disk.Peek(DirectoryIdentity.FileName);
-            Put(image with { Truth = image.Truth with { IsOlderImage = true, Past = _truth.Past } });
+            Put(image with { Truth = image.Truth with { IsStaleCopy = true, Past = _truth.Past } });
             Disk.Poke(DirectoryIdentity.FileName, 0, identity);
             return true;
         }
 
         long last = image.Truth.Identity == Identity ? Disk.OperationCount : _left.GetValueOrDefault(image.Truth.Identity);
-        Put(image with { Truth = image.Truth with { IsOlderImage = image.Truth.IsOlderImage || image.Operations != last } });
+        Put(image with { Truth = image.Truth with { IsStaleCopy = image.Truth.IsStaleCopy || image.Operations != last } });
         return true;
     }
 

@@ -16,7 +16,7 @@ internal sealed partial class SimulatedNode
 
     private SyncChecker Syncs => Faults.Syncs ?? throw IsDown();
 
-    private Holdings Holdings => _store!.Holdings;
+    private ResourceLeakChecker Holdings => _store!.Holdings;
 
     /// <summary>Whether the disk has never been corrupted or short of space, so that the node has no reason to discard what it keeps for a recovery.</summary>
     private bool IsDiskAtEase => !IsCorrupted && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
@@ -24,8 +24,8 @@ internal sealed partial class SimulatedNode
     /// <summary>Captures the state for a backup. The caller disposes of the capture, so it does not count among the node's open resources.</summary>
     public SnapshotCapture CaptureForBackup()
     {
-        Holdings own = Holdings;
-        _store!.Holdings = new Holdings(Id);
+        ResourceLeakChecker own = Holdings;
+        _store!.Holdings = new ResourceLeakChecker(Id);
         SnapshotCapture capture = Running.Capture();
         _store.Holdings = own;
         return capture;
@@ -41,7 +41,7 @@ internal sealed partial class SimulatedNode
     private void WatchSaves(bool hasLostSnapshot)
     {
         Faults.Cuts = new PowerCutChecker(Id, Disk, _hitPages, () => Node?.Raft.Snapshot.Last.Index ?? 0, _supersededSnapshots);
-        Faults.Spares = new SpareChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
+        Faults.Spares = new FallbackCheckpointChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
         _retainedLog = new RetainedLogChecker(
             Running.Raft, _plan.Node.Snapshots.RetainedEntries,
             () => IsWitness || !IsDiskAtEase || Faults.Struck.Any(step => step is DiskFaultStep { Fault: DiskFaultKind.Full }));

@@ -54,7 +54,7 @@ internal sealed partial class SimulatedNode
     public bool RunsOldCode { get; private set; }
 
     /// <summary>The replica of the run's state machine, or null if the process is down or the run has no custom state machine.</summary>
-    public Replica? OwnReplica => Node?.Machines?.Set.Find(OwnMachine.Name);
+    public Replica? OwnReplica => Node?.Machines?.Set.Find(MachineDefinition.Name);
 
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
     public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(books => Node?.Machines?.Set.Find(books.Name)).OfType<Replica>();
@@ -83,7 +83,7 @@ internal sealed partial class SimulatedNode
     /// <param name="service">The service's replica on this node.</param>
     /// <param name="command">The entry.</param>
     /// <param name="sender">The service whose event handler sends the command, or null if no handler does.</param>
-    /// <returns>A token for <see cref="IsUnderWay"/>.</returns>
+    /// <returns>A token for <see cref="IsInProgress"/>.</returns>
     public ulong Submit(Replica service, ServiceCommand command, string? sender = null)
     {
         ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
@@ -105,7 +105,7 @@ internal sealed partial class SimulatedNode
     /// <summary>
     /// Returns whether a submitted command has no response yet. The end of the log does not show this, because a command may be queued before it is proposed.
     /// </summary>
-    public bool IsUnderWay(ulong token) => _unansweredOfHost.Contains(token);
+    public bool IsInProgress(ulong token) => _unansweredOfHost.Contains(token);
 
     private void BeginApplication()
     {
@@ -141,7 +141,7 @@ internal sealed partial class SimulatedNode
         return new WatchedMachine(Id, store, books, books.Second is { } second ? [first, Watch(second, second.Create(), false, durability)] : [first]);
     }
 
-    private WatchedReplica Watch(MachineBooks books, IStateMachine machine, bool isOldCode, DurableHost? durability)
+    private WatchedReplica Watch(StateMachineChecker books, IStateMachine machine, bool isOldCode, DurableHost? durability)
     {
         (machine, IStateDirectories? directories) = durability?.Wrap(books, machine) ?? (machine, null);
         var watched = new WatchedReplica(Id, books, machine, isOldCode)
@@ -150,7 +150,7 @@ internal sealed partial class SimulatedNode
             Count = quantity => _world.Contents.Add(quantity),
             Applied = step =>
             {
-                if (books.Name == OwnMachine.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
+                if (books.Name == MachineDefinition.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
                 if (_world.CommandTime is { } time) _applicationClock?.Spend(time * step.CommandCount);
             },
         };
@@ -235,7 +235,7 @@ internal sealed partial class SimulatedNode
         // An adoption halts the other replicas until they have copied the adopted state, and a skip halts those whose files contain the command.
         Replica? replica = Running.Machines!.Set.Find(halted.Name);
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
-        bool isOwn = halted.Name == OwnMachine.Name;
+        bool isOwn = halted.Name == MachineDefinition.Name;
         bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
         if (Durability is not null && DurableHost.IsOfFiles(replica?.Fault)) Durability.JudgeHalt(replica!);
         else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)

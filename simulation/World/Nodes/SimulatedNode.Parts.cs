@@ -72,7 +72,7 @@ internal sealed partial class SimulatedNode
                 break;
             case DirectoryPart.NewestSnapshot when Newest(".snap") is { } snapshot:
                 LoseEnd(snapshot, bytes, Disk.Peek(snapshot).Length);
-                Durable.IsSnapshotTaken |= bytes == 0;
+                Durable.WasSnapshotRemoved |= bytes == 0;
                 break;
             case DirectoryPart.LastRecords:
                 foreach (Found record in Records(copy, durable).TakeLast(Math.Max(1, bytes))) Garble(record, ref random);
@@ -146,9 +146,9 @@ internal sealed partial class SimulatedNode
     {
         if (!Disk.Shown().Contains(file, StringComparer.Ordinal)) return;
         OnRotten(file);
-        PastHarm harm = IsSegment(file) ? PastHarm.Log : file == HardStateFile.Name ? PastHarm.Copy : PastHarm.Snapshot;
-        bool isGone = harm == PastHarm.Copy || (bytes == 0 && harm == PastHarm.Log && Segments().Length == 1);
-        _truth = _truth with { Harm = _truth.Harm | harm | (isGone ? PastHarm.Files : 0) };
+        PastDamage harm = IsSegment(file) ? PastDamage.Log : file == HardStateFile.Name ? PastDamage.Copy : PastDamage.Snapshot;
+        bool isGone = harm == PastDamage.Copy || (bytes == 0 && harm == PastDamage.Log && Segments().Length == 1);
+        _truth = _truth with { Harm = _truth.Harm | harm | (isGone ? PastDamage.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
         else Disk.Truncate(file, Math.Max(0, end - bytes));
     }

@@ -136,7 +136,7 @@ internal sealed partial class SimulatedNode : IPassPort
         NoticeDeadlines(logged);
         if (IsLeader && FollowerHalts > halts) _world.OnMoment(this, Moment.Halt);
         _host.Caller?.Ages.OnPass(began);
-        _lateness!.OnPass(Home.Machine is { MayWorkUnasked: true } ? OwnReplica : null, id => _host.Caller?.HasOutcome(id) == true, now);
+        _lateness!.OnPass(Home.Machine is { MayRunTimersAndCalls: true } ? OwnReplica : null, id => _host.Caller?.HasOutcome(id) == true, now);
         if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
         _world.Passes.OnPass(Position, Running, applied, now);
         _world.Limits.OnPass(Running);

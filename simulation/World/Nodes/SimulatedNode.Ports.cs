@@ -96,8 +96,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.IncarnationAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
-        if (Running.Raft.CommitIndex > committed) AccountChecker.OnCommitted(Running.Raft);
-        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Life is { } life && life.IsEstranged != IsEstranged)
+        if (Running.Raft.CommitIndex > committed) ReplicationProgressChecker.OnCommitted(Running.Raft);
+        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Life is { } life && life.IsFromOtherCluster != HasForeignDirectory)
             throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
@@ -106,7 +106,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
         bool isOutdated = Running.Raft.Effects.Events.FindIndex(told, happened => happened is OutdatedProgram) >= 0;
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
-        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, Heard.Read<Heartbeat>(sent.Bytes));
+        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
         OnInput();
     }
 
@@ -293,7 +293,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
         bool isMended = wasDamaged && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
-        if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
+        if ((Running.AppliedIndex != applied || isMended) && !HasDiverged && !LacksData) JudgeRestored();
         if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
@@ -399,9 +399,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Home.Promises.OnSend(Running, Position, target, frame);
         _conduct!.OnSent(target, frame);
         _administration!.OnSent(target, frame);
-        if (FrameFormat.KindOf(frame) == MessageKind.VoteResponse) Home.Times.OnVote(this, target, Heard.Read<VoteResponse>(frame));
+        if (FrameFormat.KindOf(frame) == MessageKind.VoteResponse) Home.Times.OnVote(this, target, ReceivedFrame.Read<VoteResponse>(frame));
         if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
-            ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], Heard.Read<IdentityNotice>(frame));
+            ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], ReceivedFrame.Read<IdentityNotice>(frame));
         if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame, isAhead);
         _world.Passes.OnFrame(Position);
         if (MomentOf((MessageKind)frame[FrameFormat.HeaderBytes]) is { } moment) _world.OnMoment(this, moment);
@@ -452,7 +452,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
         // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
         if (status != ReadStatus.Ready) _world.Answer(this, (long)token, new Answer { ReadStatus = status });
-        else if (HasGoneWrong || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseAnswer((long)token);
+        else if (HasDiverged || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseAnswer((long)token);
         else AnswerRead((long)token, appliedIndex);
     }
 
@@ -469,7 +469,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Answer shown = Show(request, appliedIndex);
 
         // An eventual read on this node returns the data of another cluster, which cannot be checked against this one.
-        if (IsEstranged) _world.LoseAnswer(number);
+        if (HasForeignDirectory) _world.LoseAnswer(number);
         else _world.Answer(this, number, shown);
     }
 
@@ -490,7 +490,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 if (recovery.Stage != RecoveryStage.MembersMissing) _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
-                Home.Recoveries.OnRecovery(Position, Id, _truth.IsOlderImage ? null : Running.Raft.Identity, Running.Raft.Log, recovery);
+                Home.Recoveries.OnRecovery(Position, Id, _truth.IsStaleCopy ? null : Running.Raft.Identity, Running.Raft.Log, recovery);
                 break;
             case MembershipEvent { Stage: MembershipStage.InEffect } when IsLeader:
                 _world.OnMoment(this, Moment.Change);
@@ -500,11 +500,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case ChangeProposed { IsReplacement: true } replacement:
                 if (replacement.Changes[0].NewDirectory is not null) _world.Contents.Add(Quantity.ReplacedEmpties);
-                if (!IsEstranged) EmptyMemberChecker.OnProposed(_world, _plan, this, replacement);
+                if (!HasForeignDirectory) EmptyMemberChecker.OnProposed(_world, _plan, this, replacement);
                 Home.Memberships.OnAsked(Position, [.. replacement.Changes]);
                 break;
             case ChangeProposed proposed:
-                if (!IsEstranged) _world.Orders.OnProposed(this, ReportedTerm, proposed);
+                if (!HasForeignDirectory) _world.Orders.OnProposed(this, ReportedTerm, proposed);
                 Home.Memberships.OnAsked(Position, [.. proposed.Changes]);
                 break;
             case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:
@@ -512,7 +512,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case WitnessEvent { Stage: WitnessStage.Ahead }:
                 _saidWitnessIsAheadAt = _world.Queue.Now;
                 break;
-            case OutdatedProgram outdated when !IsEstranged:
+            case OutdatedProgram outdated when !HasForeignDirectory:
                 _world.Levels.OnOutdated(Id, outdated);
                 _world.Contents.Add(Quantity.OutdatedMessages);
                 break;
@@ -529,7 +529,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case StateDiffers { Other: var other } when !_world.IsLiar(other):
                 // A node that received a forged digest may suspect its own state until it has asked the other nodes.
-                _world.Divergence.OnDoubt(this);
+                _world.Divergence.OnDigestMismatch(this);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
                 if (!_hears!.IsForged) throw new ViolationException($"WIRE {Id} cannot decode a frame of {from}: {reason}");
@@ -553,7 +553,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             return new Answer { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
         }
 
-        ReadPromises.JudgeValue(Branch, Id, request.Key, view);
+        ReadConsistencyChecker.JudgeValue(Branch, Id, request.Key, view);
         return new Answer { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, Value = ValueOf(request.Key) };
     }
 

@@ -8,10 +8,10 @@ namespace DEngine.Simulation.World.Nodes;
 internal sealed partial class SimulatedNode
 {
     /// <summary>The release that the next startup runs.</summary>
-    public NodeProgram Installed { get; set; }
+    public NodeRelease Installed { get; set; }
 
     /// <summary>The release that this incarnation runs or, while the process is down, that the last one ran.</summary>
-    public NodeProgram Program { get; private set; }
+    public NodeRelease Program { get; private set; }
 
     /// <summary>Whether the last startup rejected the data directory as too new. The node stays down until another release is installed.</summary>
     public bool NeedsNewerProgram { get; set; }

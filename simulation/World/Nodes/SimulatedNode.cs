@@ -50,7 +50,7 @@ internal sealed partial class SimulatedNode
     private readonly SimulatedDiskWorker _worker;
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
-    private ConductChecker? _conduct;
+    private NodeBehaviorChecker? _conduct;
     private LatenessChecker? _lateness;
     private ResumeChecker? _resume;
     private AdministrationChecker? _administration;
@@ -176,14 +176,14 @@ internal sealed partial class SimulatedNode
     public IStore Store => _store!.Inner.Store;
 
     /// <summary>Whether the node's state must equal the model's.</summary>
-    public bool MustMatchModel => !IsWitness && !IsEstranged && !HasGoneWrong;
+    public bool MustMatchModel => !IsWitness && !HasForeignDirectory && !HasDiverged;
 
     public ulong ComputeStoreDigest() => _store!.ComputeDigest();
 
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>Whether the node's state has diverged, because a command had a different effect on it than on the other nodes.</summary>
-    public bool HasGoneWrong => Node is not null && _store!.HasGoneWrong;
+    public bool HasDiverged => Node is not null && _store!.HasGoneWrong;
 
     /// <summary>
     /// Returns whether the node is currently serving lease reads, on the event loop or on callers' threads. The node may be in the middle of a pass.
@@ -236,7 +236,7 @@ internal sealed partial class SimulatedNode
         string? part = Disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         long operations = Disk.OperationCount;
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
-        _world.Contents.Reach(Quantity.StartOperations, Disk.OperationCount - operations);
+        _world.Contents.RecordMax(Quantity.StartOperations, Disk.OperationCount - operations);
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
@@ -261,17 +261,17 @@ internal sealed partial class SimulatedNode
             SubmitCheck = SubmitCheck,
             Clock = _applicationClock is { } clock ? clock.Read : null,
             CallWatcher = _applicationClock,
-            Archive = Program.Level >= FeatureLevel.Fourth && !IsEstranged ? _world.Archive?.Connect(this, Holdings) : null,
+            Archive = Program.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Holdings) : null,
         };
         Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);
 
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
         Pages?.HasStarted = true;
-        WatchSaves(hasLostSnapshot: judge?.Harm.HasFlag(PastHarm.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
+        WatchSaves(hasLostSnapshot: judge?.Harm.HasFlag(PastDamage.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
-        _conduct = new ConductChecker(
+        _conduct = new NodeBehaviorChecker(
             Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
         _lateness = new LatenessChecker(Node, start.Options.Raft);
         _administration = new AdministrationChecker(
@@ -281,7 +281,7 @@ internal sealed partial class SimulatedNode
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
-        if (Node.AppliedIndex > 0 && !HasGoneWrong && !LacksData) JudgeRestored();
+        if (Node.AppliedIndex > 0 && !HasDiverged && !LacksData) JudgeRestored();
         ScheduleWake();
     }
 
@@ -425,7 +425,7 @@ internal sealed partial class SimulatedNode
 
     private void JudgeRestored()
     {
-        ReadPromises.OnRestored(Branch, Id, View());
+        ReadConsistencyChecker.OnRestored(Branch, Id, View());
         new QueryChecker(Branch, $"{Id}, after a snapshot,").JudgeWhole(Root);
     }
 

@@ -69,6 +69,6 @@ public sealed class ForeignHistoryTests
         using var input = new MemoryStream(history);
         using var output = new StringWriter();
         using var error = new StringWriter();
-        return (SimulatorCommand.Run(["check", "--history", "-", "--model", "cas"], input, output, error) == ExitCodes.WrongUse ? error : output).ToString();
+        return (SimulatorCommand.Run(["check", "--history", "-", "--model", "cas"], input, output, error) == ExitCodes.UsageError ? error : output).ToString();
     }
 }

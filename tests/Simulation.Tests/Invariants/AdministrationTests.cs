@@ -94,7 +94,7 @@ public sealed class AdministrationTests
     public void A_leader_forgets_what_an_earlier_life_has_acknowledged()
     {
         var stage = new Stage();
-        var checker = new StandingChecker(stage.Raft(1), stage.Options);
+        var checker = new MembershipStatusChecker(stage.Raft(1), stage.Options);
         var heard = stage.From(2, new HeartbeatResponse(1, 1, stage[2].Identity));
         checker.BeforeFrame(N2, heard.Sender);
         checker.OnFrame(heard, []);

@@ -16,7 +16,7 @@ public sealed class BranchTests
 {
     private static readonly LogPosition Kept = new(1, 1), Lost = new(1, 2), New = new(2, 2);
 
-    private readonly CommittedBranches _branches = new(PlainPlan.Create(), new RunContents());
+    private readonly CommittedBranches _branches = new(PlainPlan.Create(), new RunCoverage());
     private readonly HistoryRecorder _history = new();
     private readonly BranchHistories _histories;
 
@@ -56,7 +56,7 @@ public sealed class BranchTests
     [Fact]
     public void A_count_that_was_lost_may_be_given_again_and_one_that_was_kept_may_not()
     {
-        var books = new CounterBooks();
+        var books = new CounterChecker();
         books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 1, Kept);
         books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 2, Lost);
         books.OnForked(_branches.Current);
@@ -68,7 +68,7 @@ public sealed class BranchTests
     [Fact]
     public void A_read_of_the_old_branch_is_stale_when_the_new_one_has_answered()
     {
-        var reads = new ReadPromises(nodeCount: 1);
+        var reads = new ReadConsistencyChecker(nodeCount: 1);
         reads.JudgeFreshness("a read", acknowledged: Lost, New);
         Assert.Throws<ViolationException>(() => reads.JudgeFreshness("a read", reads.Acknowledged, Lost));
     }

@@ -17,7 +17,7 @@ public sealed class ElectionConductTests
 
     private TimeSpan Now => _stage[2].Now;
 
-    private Stance Follower => Stance.Of(_stage.Raft(2));
+    private RoleState Follower => RoleState.Of(_stage.Raft(2));
 
     [Fact]
     public void A_follower_may_not_wait_for_a_silent_leader_for_ever()
@@ -31,7 +31,7 @@ public sealed class ElectionConductTests
     [Fact]
     public void A_term_needs_a_cause()
     {
-        Stance before = Follower with { Term = 0 };
+        RoleState before = Follower with { Term = 0 };
         Campaigns().OnFrame(_stage.From(3, new StaleTerm(1)), before, Now);
         Red("TERM", "which is no reason", () => Campaigns().OnFrame(_stage.From(3, new PreVoteRequest(1, First)), before, Now));
         Red("TERM", "without the pre-votes", () => Campaigns().OnPass(before, Now));
@@ -52,7 +52,7 @@ public sealed class ElectionConductTests
         CampaignChecker campaigns = Campaigns();
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
-        Heard asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
+        ReceivedFrame asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
         void Answer(string? refusal, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, refusal), Now + Ms(after));
         Answer("no", after: 99);
         Answer(null, after: 100);
@@ -64,7 +64,7 @@ public sealed class ElectionConductTests
     [Fact]
     public void A_leader_steps_down_for_a_silent_quorum_or_a_hanging_disk_and_for_nothing_else()
     {
-        (ReignChecker checker, Stance led) = Reign();
+        (LeadershipChecker checker, RoleState led) = Reign();
         _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
         Red("TERM", "although a quorum answers it", () => checker.OnPass(led, Ms(10)));
         checker.OnPass(led, Ms(100));
@@ -75,7 +75,7 @@ public sealed class ElectionConductTests
     [Fact]
     public void A_leader_neither_outlasts_its_quorum_nor_hands_over_unasked()
     {
-        (ReignChecker checker, Stance led) = Reign();
+        (LeadershipChecker checker, RoleState led) = Reign();
         checker.OnPass(led, Ms(400));
         Red("WAIT", "goes on leading", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
@@ -87,11 +87,11 @@ public sealed class ElectionConductTests
     private CampaignChecker Campaigns() => new(_stage.Raft(2), _stage.Options, _disk, Now - Ms(1000));
 
     /// <summary>Of n1, which last heard its peers at 0 ms.</summary>
-    private (ReignChecker Checker, Stance Led) Reign()
+    private (LeadershipChecker Checker, RoleState Led) Reign()
     {
         RaftNode leader = _stage.Raft(1);
         var peers = new PeerViews(leader);
         peers.Refresh(TimeSpan.Zero);
-        return (new ReignChecker(leader, _stage.Options, _disk, peers), Stance.Of(leader));
+        return (new LeadershipChecker(leader, _stage.Options, _disk, peers), RoleState.Of(leader));
     }
 }

@@ -87,7 +87,7 @@ public sealed class ExcuseTests
     public void Only_a_record_in_doubt_may_be_taken_for_damage()
     {
         ExcuseBook book = new Stage().World.Excuses;
-        Assert.Equal((false, true), (book.ExcusesClaim(~PastHarm.Doubt), book.ExcusesClaim(PastHarm.Doubt)));
+        Assert.Equal((false, true), (book.ExcusesClaim(~PastDamage.Doubt), book.ExcusesClaim(PastDamage.Doubt)));
     }
 
     [Theory]

@@ -80,7 +80,7 @@ public sealed class LogFileTests : IDisposable
     public void A_start_reports_what_there_is()
     {
         Write();
-        var judge = new StartupReportChecker(N1, Truth, PastHarm.None, PastHarm.None);
+        var judge = new StartupReportChecker(N1, Truth, PastDamage.None, PastDamage.None);
         NodeRecovery found = Start();
         judge.OnStarted(found, Truth);
         Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));

@@ -30,7 +30,7 @@ public sealed class PromiseTests
     public void A_leader_counts_only_what_a_peer_holds()
     {
         var stage = new Stage("drop n1>n2; propose n1; wait 9ms");
-        AccountChecker checker = stage.World.Accounts;
+        ReplicationProgressChecker checker = stage.World.Accounts;
         checker.Check(0, stage.Node(1));
         stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
         Red("ACC", "takes n2 to have 2 entries", () => checker.Check(0, stage.Node(1)));

@@ -45,7 +45,7 @@ public sealed class ReportConductTests
     public void A_node_whose_term_changes_by_neither_frame_nor_pass_is_found_out()
     {
         var stage = new Stage();
-        var checker = new ConductChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);
+        var checker = new NodeBehaviorChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);
         checker.OnInput(stage[2].Now);
         stage.Raft(2).OnStaleTerm(N3, new StaleTerm(2), stage[2].Now);
         Red("TERM", "by neither", () => checker.OnInput(stage[2].Now));

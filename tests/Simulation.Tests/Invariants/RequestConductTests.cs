@@ -21,7 +21,7 @@ public sealed class RequestConductTests
         checker.OnAsked(token: 1, isRead: true, now);
         Red("WAIT", "fails a read", () => checker.OnAnswered(token: 1, isFailed: true, now));
         checker.OnAsked(token: 2, isRead: false, now);
-        checker.OnUpset();
+        checker.OnDisruption();
         checker.OnAnswered(token: 2, isFailed: true, now);
     }
 

@@ -87,7 +87,7 @@ public sealed class SaveCheckerTests
     public void A_checkpoint_that_is_set_aside_keeps_its_pages()
     {
         var node = new Stage(Saved, "pages 128")[1];
-        SpareChecker checker = node.Faults.Spares!;
+        FallbackCheckpointChecker checker = node.Faults.Spares!;
         string checkpoint = node.Disk.Shown().Single(CheckpointFile.IsSnapshot);
         node.Disk.Rename(checkpoint, Path.ChangeExtension(checkpoint, "damaged"));
         checker.OnStep(owesOlder: false);
@@ -117,7 +117,7 @@ public sealed class SaveCheckerTests
             other.Write(0, [1]);
         }
 
-        var afterRestart = new SpareChecker(N1, node.Disk, deadBytesMin: 256);
+        var afterRestart = new FallbackCheckpointChecker(N1, node.Disk, deadBytesMin: 256);
         node.Faults.Spares = afterRestart;
         node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
 

@@ -84,7 +84,7 @@ internal sealed class Stage
         // The whole text is parsed again, because the parser makes each written value unique only within one text.
         int done = Parse().Statements.Count;
         _text += $"; {lines}";
-        Parse().Statements[done..].ForEach(_run.Carry);
+        Parse().Statements[done..].ForEach(_run.Execute);
     }
 
     public Node Node(int number) => this[number].Node!;
@@ -94,7 +94,7 @@ internal sealed class Stage
     public ReadIndexChecker ReadIndexes(int number) => new(Node(number), () => World.States.Last, World.States.Contains);
 
     /// <summary>A valid frame of a node.</summary>
-    public Heard From<TMessage>(int number, in TMessage message)
+    public ReceivedFrame From<TMessage>(int number, in TMessage message)
         where TMessage : struct, IPeerMessage<TMessage> => new(this[number].Id, Frame(message), Raft(number).Stamp, IsValid: true);
 
     private Scenario Parse() => ScenarioParser.Read("stage", _text.Replace(';', '\n'));

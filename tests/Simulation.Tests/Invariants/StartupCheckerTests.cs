@@ -36,7 +36,7 @@ public sealed class StartupCheckerTests : IDisposable
 
     private DiskTruth Truth => new(_disk, Options.MendBytesMax);
 
-    private StartupChecker Judge => new(Node, Truth, PastHarm.None);
+    private StartupChecker Judge => new(Node, Truth, PastDamage.None);
 
     private DiskRegion Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
 
@@ -104,8 +104,8 @@ public sealed class StartupCheckerTests : IDisposable
         found = found with { Storage = found.Storage with { Recovery = claim } };
         RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
         bool isDamage = claim == RecoveryReason.Damaged;
-        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage, PastHarm.None);
-        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage, PastHarm.None));
+        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage, PastDamage.None);
+        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage, PastDamage.None));
     }
 
     [Theory]

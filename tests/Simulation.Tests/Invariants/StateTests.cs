@@ -18,12 +18,12 @@ public sealed class StateTests
         var sound = new Stage();
         DivergenceChecker checker = sound.World.Divergence;
         checker.JudgeEnd(sound.World);
-        Red("DIG", "nothing has gone wrong", () => checker.OnDoubt(sound[2]));
+        Red("DIG", "nothing has gone wrong", () => checker.OnDigestMismatch(sound[2]));
         Red("DIG", "its state is right", () => checker.OnStopped(sound[2], "it differs"));
 
         var wrong = new Stage("corrupt n2; c0 put x 1; wait 50ms");
         checker = wrong.World.Divergence;
-        checker.OnDoubt(wrong[2]);
+        checker.OnDigestMismatch(wrong[2]);
         checker.OnStopped(wrong[2], "it differs");
         Red("DIG", "n2 goes on with a state that is wrong", () => checker.JudgeEnd(wrong.World));
     }
@@ -32,7 +32,7 @@ public sealed class StateTests
     public void A_read_is_neither_older_than_one_before_it_nor_from_the_future()
     {
         var stage = new Stage("drop n1>n3; propose n1; wait 9ms");
-        var checker = new ReadPromises(nodeCount: 3);
+        var checker = new ReadConsistencyChecker(nodeCount: 3);
         void Show(int node, long promised) => checker.OnShown(stage.World.States, stage.Node(node), position: 0, promised, stage[node].View());
         Show(3, promised: 1);
         Red("READ", "promises its state at index 2", () => Show(3, promised: 2));

@@ -81,12 +81,12 @@ public sealed class StoreCheckerTests
     public void No_two_holders_believe_in_the_lock_and_none_after_its_key_is_gone()
     {
         var checker = new HolderChecker(_stage.World);
-        checker.OnBelieves("one", "x", Ms(100), fencing: 5);
+        checker.OnLockAcquired("one", "x", Ms(100), fencing: 5);
         checker.Look();
-        Red("LOCK", "other and one believe", () => checker.OnBelieves("other", "y", Ms(100), fencing: 6));
-        checker.OnDisbelieves("one");
-        Red("LOCK", "fencing number 4 after 5", () => checker.OnBelieves("other", "y", Ms(100), fencing: 4));
-        checker.OnBelieves("other", "y", Ms(100), fencing: 6);
+        Red("LOCK", "other and one believe", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 6));
+        checker.OnLockEnded("one");
+        Red("LOCK", "fencing number 4 after 5", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 4));
+        checker.OnLockAcquired("other", "y", Ms(100), fencing: 6);
         Red("LOCK", "its key y is gone", checker.Look);
     }
 

@@ -17,7 +17,7 @@ public sealed class SuccessorCheckerTests
         peers.Refresh(now);
         var checker = new SuccessorChecker(stage.Node(1), stage.Options, peers, isConnected: _ => true);
         checker.OnFrame(stage.From(2, new MemoryNotice(raft.Term, 1 << 30, 1 << 20, false, false, false).WithFullDisk(FeatureLevel.Newest)), now);
-        var before = Stance.Of(raft);
+        var before = RoleState.Of(raft);
         Assert.True(raft.TransferLeadership(N2, now));
         checker.OnStep(before, now);
 

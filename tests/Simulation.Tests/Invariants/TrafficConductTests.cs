@@ -51,7 +51,7 @@ public sealed class TrafficConductTests
     {
         static void StartOver(bool mayBeWrong)
         {
-            var checker = new IntakeChecker(N2, _ => mayBeWrong);
+            var checker = new SnapshotReceiveChecker(N2, _ => mayBeWrong);
             checker.OnResult(new SnapshotResult.Stored(Snapshot, 40));
             checker.OnResult(new SnapshotResult.Stored(Snapshot, 0));
         }
@@ -88,7 +88,7 @@ public sealed class TrafficConductTests
     {
         var disk = new DiskWait();
         var checker = new ReplyChecker(_stage.Raft(2), _stage.Options, disk);
-        checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Stance.Of(_stage.Raft(2)), vote: null);
+        checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), RoleState.Of(_stage.Raft(2)), vote: null);
         disk.OnSubmitted(ticket: 1, Now);
         checker.OnPass(Now);
         disk.OnDurable(ticket: 1, Now);

@@ -40,7 +40,7 @@ public sealed class ViewCheckerTests
     [Fact]
     public void Within_the_limits_readers_outlast_compactions()
     {
-        RunContents contents = new Stage(Overwrites, Paged).World.Contents;
+        RunCoverage contents = new Stage(Overwrites, Paged).World.Contents;
         Assert.NotEqual(0, contents[Quantity.ReadsAcrossCompactions]);
         Assert.Equal(0, contents[Quantity.CompactedReaders] + contents[Quantity.ReadsAfterRevocations]);
     }

@@ -24,7 +24,7 @@ public sealed class CallBacklogTests
     /// <summary>Allows for writing the results of the whole backlog to the log, which takes several rounds.</summary>
     private static readonly TimeSpan WritingTime = Ms(300);
 
-    private static readonly OwnMachine Machine = new(() => new Billing(), _ => [], () => _ => { })
+    private static readonly MachineDefinition Machine = new(() => new Billing(), _ => [], () => _ => { })
     {
         IsService = true,
         Answerers = new[] { nameof(Charge), nameof(Notify) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (_, _) => true)),
@@ -66,9 +66,9 @@ public sealed class CallBacklogTests
         plain = plain with { Machine = Machine, IsForming = true, Node = plain.Node with { Limits = plain.Node.Limits.With(StepLimit.DownFailures, 3) } };
         RunPlan plan = Enumerable.Range(1, 1_000).Select(seed => plain with { Seed = (ulong)seed })
             .Where(seeded => SimulatedCaller.OutageOf(seeded) is var drawn && drawn.From >= Ms(1_000) && drawn.Until - drawn.From >= Ms(6_000)).ElementAt(run);
-        OutsideOutage outage = SimulatedCaller.OutageOf(plan);
+        ExternalSystemOutage outage = SimulatedCaller.OutageOf(plan);
         var world = new SimulatedWorld(plan, new RunScript());
-        world.Machine!.MayWorkUnasked = true;
+        world.Machine!.MayRunTimersAndCalls = true;
         world.Begin();
         world.RunUntil(outage.From);
         return (world, outage.Until);

@@ -48,7 +48,7 @@ public sealed class OutageTests
         RunPlan plan = PlainPlan.Create() with { Seed = 2, Machine = RelayService.Pair, IsForming = true };
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
-        world.RunUntil(OutsideOutage.Draw(plan, chance: 1).From + Ms(500));
+        world.RunUntil(ExternalSystemOutage.Draw(plan, chance: 1).From + Ms(500));
         Red("LIVE", "do not work their backlog off", BacklogDrainChecker.FindBacklog(world, Ms(100)));
         world.Settle();
         Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));

@@ -15,12 +15,12 @@ public sealed class OwnMachineTests
     private static readonly byte[] Command = [(byte)'a'];
 
     private readonly Stage _stage = new();
-    private readonly MachineBooks _books;
+    private readonly StateMachineChecker _books;
     private readonly ApplyContext _context;
 
     public OwnMachineTests()
     {
-        _books = new MachineBooks(Ledger.Own, _stage.World.Branches);
+        _books = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
         _context = new ApplyContext(1, 1, _stage.World.States.EntryAt(1).Stamp.Time);
     }
 
@@ -46,7 +46,7 @@ public sealed class OwnMachineTests
     {
         _books.OnApplying(StepOf(_context));
         _books.JudgeContexts();
-        var late = new MachineBooks(Ledger.Own, _stage.World.Branches);
+        var late = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
         late.OnApplying(StepOf(_context with { Time = _context.Time + Ms(1) }));
         Red("OWN", "was applied with", late.JudgeContexts);
     }
@@ -55,7 +55,7 @@ public sealed class OwnMachineTests
     [Fact]
     public void What_the_model_throws_is_a_violation()
     {
-        var books = new MachineBooks(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
+        var books = new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
         Red("MODEL check failed at log entry 1 (command a,", "not so", () => books.OnApplying(StepOf(_context)));
     }
 
@@ -85,7 +85,7 @@ public sealed class OwnMachineTests
     [Fact]
     public void The_observer_hears_of_no_failure_that_the_reply_does_not_have()
     {
-        (WatchedMachine machine, WatchedReplica replica) = Watch(new MachineBooks(Warehouse.Own, _stage.World.Branches));
+        (WatchedMachine machine, WatchedReplica replica) = Watch(new StateMachineChecker(Warehouse.Own, _stage.World.Branches));
         byte[] command = ((Warehouse)Warehouse.Own.Create()).Encode(new Warehouse.Movement(Item: 1, Change: 2));
         replica.OnFailed(1, new InvalidOperationException());
         Red("OWN", "answers entry 1 otherwise than it tells its observer", () => Apply(machine, command));
@@ -115,12 +115,12 @@ public sealed class OwnMachineTests
 
     private static MachineStep StepOf(ApplyContext context) => new(StepKind.Command, context, Command);
 
-    private static (WatchedMachine, WatchedReplica) Watch(MachineBooks books)
+    private static (WatchedMachine, WatchedReplica) Watch(StateMachineChecker books)
     {
         var replica = new WatchedReplica(N1, books, books.Create());
         return (new WatchedMachine(N1, new KeyValueStore(), books, replica), replica);
     }
 
     private void Apply(WatchedMachine machine, byte[] command) =>
-        machine.Apply(_context, [.. NamePrefix.Of(OwnMachine.Name), .. command], new ArrayBufferWriter<byte>());
+        machine.Apply(_context, [.. NamePrefix.Of(MachineDefinition.Name), .. command], new ArrayBufferWriter<byte>());
 }

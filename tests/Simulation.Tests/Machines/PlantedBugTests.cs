@@ -85,7 +85,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Fact]
     public void What_an_answer_throws_by_mistake_is_the_inner_exception()
     {
-        // The OutsideWorld lets only a CallFailedException pass as an outcome.
+        // The ExternalSystem lets only a CallFailedException pass as an outcome.
         MachineSimulation simulation = Of(Flaw.None).Answer<Charge, Receipt>((_, _) => throw new FormatException("no card"));
         Assert.IsType<FormatException>(Find(simulation, "the Answer function for Charge threw").InnerException);
     }

@@ -74,7 +74,7 @@ public sealed class ServiceCheckerTests
     public void A_call_gets_one_result_which_the_outside_world_has_given_for_it_or_which_is_unknown_after_its_deadline()
     {
         var question = new Question(new Matter("c", Token: 1));
-        var outside = new OutsideWorld(Plain);
+        var outside = new ExternalSystem(Plain);
         var id = new CallId("c", Context.Index, Context.Origin);
         KeptCommand ResultFor(CallId asked)
         {
@@ -138,8 +138,8 @@ public sealed class ServiceCheckerTests
     [Fact]
     public void A_call_is_applied_once_and_its_client_gets_that_reply()
     {
-        var books = new MachineBooks(Plain, new Stage().World.Branches);
-        byte[] command = books.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
+        var books = new StateMachineChecker(Plain, new Stage().World.Branches);
+        byte[] command = books.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
         var step = new MachineStep(StepKind.Service, Context, NamePrefix.After(command.AsSpan(1)).ToArray());
         books.OnApplying(step);
         Assert.Equal(1, books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'0']).Index);
@@ -192,9 +192,9 @@ public sealed class ServiceCheckerTests
         var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain }, new RunScript());
         world.Begin();
         world.RunUntil(Ms(1_000));
-        MachineBooks books = world.Machine!;
+        StateMachineChecker books = world.Machine!;
         Assert.Equal("", ServiceLivenessChecker.FindUndone(world, Ms(100)));
-        ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(OwnMachine.Unescape(call))];
+        ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(MachineDefinition.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
             books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
         Red("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));

@@ -23,7 +23,7 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<bool, NodeRecovery> startWith)
 {
     private readonly List<string> _story = [];
-    private PastHarm _past;
+    private PastDamage _past;
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
 
@@ -37,7 +37,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
             if (isThorough && random.Chance(0.4)) LoseSnapshot();
             do
             {
-                if (_past == PastHarm.None || random.Chance(0.3)) Damage(ref random);
+                if (_past == PastDamage.None || random.Chance(0.3)) Damage(ref random);
                 if (random.Chance(0.3)) StartAndEnd(ref random);
                 if (Start(hasStrays: random.Chance(0.1)) is not { } found) return;
                 if (random.Chance(0.3)) StartAgain(found);
@@ -138,7 +138,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         if (disk.Shown().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal)) is not { } newest) return;
         _story.Add($"{newest} is lost");
         Lose(disk, newest);
-        _past |= PastHarm.Snapshot;
+        _past |= PastDamage.Snapshot;
     }
 
     /// <summary>Places that are known to have been synced: by a later record, or by the copy of the vote if that is spared. Often neighbours.</summary>
@@ -216,22 +216,22 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         IReadOnlyList<LogPosition> settled = owed.Settled;
         judge.OnStarted(found, settled, after);
         JudgeClaim(found, judge, settled);
-        if (_past == PastHarm.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
+        if (_past == PastDamage.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
             throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
         if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
         owed.OnRecovered(node, found);
-        (_past, _claimed) = (PastHarm.None, found.Storage.Recovery);
+        (_past, _claimed) = (PastDamage.None, found.Storage.Recovery);
         return found;
     }
 
     private void JudgeClaim(NodeRecovery found, StartupChecker judge, IReadOnlyList<LogPosition> settled)
     {
         LogRecovery report = found.Storage;
-        bool mayClaim = judge.MayClaimDamage(settled) || judge.Harm.HasFlag(PastHarm.Doubt);
+        bool mayClaim = judge.MayClaimDamage(settled) || judge.Harm.HasFlag(PastDamage.Doubt);
         if (report.Recovery != RecoveryReason.None && !owed.SaysRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
-        if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.RestsOn))
-            throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; it was recovering ({_claimed}), or had a snapshot up to {owed.RestsOn}");
+        if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))
+            throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; it was recovering ({_claimed}), or had a snapshot up to {owed.SnapshotBackedIndex}");
         if (report.Behind is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }

@@ -68,10 +68,10 @@ public sealed partial class ReportPageTests
     [Fact]
     public void The_command_wants_a_seed_or_a_scenario_and_a_place_that_can_be_written()
     {
-        Assert.Equal(ExitCodes.WrongUse, Command("report", "--out", "page.html").Code);
-        Assert.Equal(ExitCodes.WrongUse, Command("report", "--seed", "1", "--scenario", "x", "--out", "page.html").Code);
+        Assert.Equal(ExitCodes.UsageError, Command("report", "--out", "page.html").Code);
+        Assert.Equal(ExitCodes.UsageError, Command("report", "--seed", "1", "--scenario", "x", "--out", "page.html").Code);
         string nowhere = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName(), "page.html");
-        Assert.Equal(ExitCodes.WrongUse, Command("report", "--seed", "1", "--out", nowhere).Code);
+        Assert.Equal(ExitCodes.UsageError, Command("report", "--seed", "1", "--out", nowhere).Code);
     }
 
     internal static string PageOf(RunPlan plan)

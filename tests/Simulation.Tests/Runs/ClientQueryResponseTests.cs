@@ -21,7 +21,7 @@ public sealed class ClientQueryResponseTests
 
     private SimulatedClient Client => World.Clients[0];
 
-    private NativeWay Way => Client.Native!;
+    private NativeClientTransport Way => Client.Native!;
 
     private Entry Written => World.States.EntryAt(World.States.LastIndex);
 
@@ -30,7 +30,7 @@ public sealed class ClientQueryResponseTests
     [Fact]
     public void A_reply_can_be_read()
     {
-        var book = new OperationBook(World, _stage.Plan, 0);
+        var book = new OperationTracker(World, _stage.Plan, 0);
         Red("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
     }
 

@@ -28,7 +28,7 @@ public sealed class ContentsTests
     [Fact]
     public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
     {
-        var contents = new SweepContents();
+        var contents = new SweepCoverage();
         Assert.Equal(66 + 78, contents.MissingPairs.Count());
         var happened = new HashSet<Type>();
         var traces = new HashSet<ulong>();

@@ -68,7 +68,7 @@ public sealed class HardshipTests
     public void A_value_that_is_gone_is_found()
     {
         var stage = new Stage();
-        var values = new KeptValues(stage.World, stage.Plan);
+        var values = new AcknowledgedValues(stage.World, stage.Plan);
         Assert.True(values.Put());
         Assert.Null(values.FindUnreadable());
 

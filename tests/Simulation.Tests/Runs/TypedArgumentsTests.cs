@@ -22,7 +22,7 @@ public sealed class TypedArgumentsTests : IDisposable
     public void A_mistake_is_named(string line, string message)
     {
         (int code, string error) = Run(line.Split(' '));
-        Assert.Equal(ExitCodes.WrongUse, code);
+        Assert.Equal(ExitCodes.UsageError, code);
         Assert.Contains(message, error, StringComparison.Ordinal);
     }
 
@@ -50,9 +50,9 @@ public sealed class TypedArgumentsTests : IDisposable
     {
         (string scenario, string page) = (Path.Combine(_directory.FullName, "s"), Path.Combine(_directory.FullName, "page.html"));
         File.WriteAllText(scenario, ReportPageTests.Unmet);
-        Assert.Equal(ExitCodes.No, Run("report", "--scenario", scenario, "--out", page).Code);
+        Assert.Equal(ExitCodes.CheckFailed, Run("report", "--scenario", scenario, "--out", page).Code);
         File.WriteAllText(scenario, "nonsense");
-        Assert.Equal(ExitCodes.WrongUse, Run("report", "--scenario", scenario, "--out", page).Code);
+        Assert.Equal(ExitCodes.UsageError, Run("report", "--scenario", scenario, "--out", page).Code);
         Assert.Contains(": Failed</title>", File.ReadAllText(page), StringComparison.Ordinal);
     }
 

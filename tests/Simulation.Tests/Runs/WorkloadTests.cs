@@ -47,7 +47,7 @@ public sealed class WorkloadTests
     [Fact]
     public void A_count_that_is_given_twice_or_skips_what_was_asked_for_is_found_out()
     {
-        var books = new CounterBooks();
+        var books = new CounterChecker();
         long first = books.OnBegun("count0", adds: true);
         books.OnAdded("client 0", "count0", first, 1);
         long second = books.OnBegun("count0", adds: true);
@@ -55,13 +55,13 @@ public sealed class WorkloadTests
         Assert.Throws<ViolationException>(() => books.OnAdded("client 1", "count0", second, 1));
         Assert.Throws<ViolationException>(() => books.OnAdded("client 1", "count0", second, 3));
         Assert.Throws<ViolationException>(() => books.OnRead("client 1", "count0", books.OnBegun("count0", adds: false), 0));
-        Assert.Throws<ViolationException>(() => new CounterBooks().OnRead("client 1", "count0", 0, 1));
+        Assert.Throws<ViolationException>(() => new CounterChecker().OnRead("client 1", "count0", 0, 1));
     }
 
     [Fact]
     public void What_ends_above_or_below_what_can_have_been_counted_is_found_out()
     {
-        var books = new CounterBooks();
+        var books = new CounterChecker();
         books.OnAdded("client 0", "count0", books.OnBegun("count0", adds: true), 1);
         books.OnBegun("count0", adds: true);
         books.OnBegun("count0", adds: true);

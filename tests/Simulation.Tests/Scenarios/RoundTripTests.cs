@@ -100,7 +100,7 @@ public sealed class RoundTripTests
         new MisplaceStep(2, 1, TimeSpan.FromMilliseconds(7)),
         new SwapStep(1, 2, TimeSpan.FromMilliseconds(7)),
         new SwapStep(0, 1, Lasting.Forever),
-        new EstrangeStep(2, 20, 16, TimeSpan.FromMilliseconds(7)),
+        new ForeignDirectoryStep(2, 20, 16, TimeSpan.FromMilliseconds(7)),
         new PassStep(Links),
         new RestartClientStep(0),
         new NamedDamageStep(1, 4, 8, 16),

@@ -46,7 +46,7 @@ public sealed class DiskFaultsTests
             if (faults.Locate(disk, sample * (long.MaxValue / 4000)) is not { } place || place.Offset >= disk.Peek(place.File).Length) continue;
             SimulatedDisk copy = disk.Copy();
             byte[] content = copy.Peek(place.File);
-            int count = Math.Min(faults.CountWitnessed(place.File, place.Offset, 2), content.Length - (int)place.Offset);
+            int count = Math.Min(faults.CountConfirmed(place.File, place.Offset, 2), content.Length - (int)place.Offset);
             byte[] garbage = content.AsSpan((int)place.Offset, count).ToArray();
             for (int i = 0; i < garbage.Length; i++) garbage[i] ^= 0x5A;
             copy.Poke(place.File, place.Offset, garbage);

@@ -30,7 +30,7 @@ public sealed class SyncCheckerTests
     [Fact]
     public void A_file_or_a_state_that_stays_open_is_noticed()
     {
-        var holdings = new Holdings(Node);
+        var holdings = new ResourceLeakChecker(Node);
         holdings.OnStep(openFiles: 6, deletedAndOpen: null);
         holdings.OnClosed(openFiles: 0);
         holdings.OnIdle();

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// command. A command that was reported as failed must never be applied. This detects immediately what a history would reveal only when a client later reads
 /// the key.
 /// </summary>
-internal sealed class CommandBooks(CommittedBranches branches)
+internal sealed class CommandOutcomeChecker(CommittedBranches branches)
 {
     private readonly Dictionary<uint, string> _failed = [];
     private readonly Dictionary<uint, long> _committed = [];

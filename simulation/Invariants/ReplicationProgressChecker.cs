@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants;
 /// Compares what a node believes with the truth: about its own disk and, while it is the leader, about the other nodes' logs. An error is detected here
 /// immediately, long before any node acts on it.
 /// </summary>
-internal sealed class AccountChecker(SafetyChecker checker)
+internal sealed class ReplicationProgressChecker(SafetyChecker checker)
 {
     /// <summary>Checks a node after an event. The <see cref="SafetyChecker"/> must already know everything that happened before the event.</summary>
     public void Check(int position, Node node)

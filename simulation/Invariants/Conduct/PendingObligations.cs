@@ -4,7 +4,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// Tracks the actions that a node still has to take. The time allowed for an action starts at the first pass that could have taken it, so a process pause
 /// before that pass does not count.
 /// </summary>
-internal sealed class Debts<T>
+internal sealed class PendingObligations<T>
     where T : struct, IEquatable<T>
 {
     private readonly List<(T Owed, TimeSpan? Since)> _debts = [];

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// Whether the node has no reason to ignore the frame: it is not forged, and comes from the directory and incarnation that the node knows. Any frame can
 /// justify an action, but only a valid one can require it.
 /// </param>
-internal readonly record struct Heard(NodeId From, byte[] Frame, DirectoryStamp Sender, bool IsValid)
+internal readonly record struct ReceivedFrame(NodeId From, byte[] Frame, DirectoryStamp Sender, bool IsValid)
 {
     public MessageKind Kind { get; } = FrameFormat.KindOf(Frame);
 

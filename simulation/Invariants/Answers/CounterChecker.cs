@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// below what was known when the addition began, and none is above the number of additions requested. An addition that was applied twice makes the count too
 /// high.
 /// </summary>
-internal sealed class CounterBooks
+internal sealed class CounterChecker
 {
     private readonly SortedDictionary<string, Book> _books = new(StringComparer.Ordinal);
 

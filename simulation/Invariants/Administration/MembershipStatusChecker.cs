@@ -16,10 +16,10 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// peer is notified. It also checks what happens when the node itself receives such a notice: it stops acting as a member for as long as the notice is newer
 /// than its log.
 /// </summary>
-internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
+internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options)
 {
     private readonly HashSet<(NodeId Peer, Incarnation Life)> _lives = [];
-    private readonly Debts<NodeId> _owed = new();
+    private readonly PendingObligations<NodeId> _owed = new();
     private Before _before;
     private LogPosition _excludedAt;
 
@@ -51,7 +51,7 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
     public bool IsAdmitted(NodeId from, in DirectoryStamp sender) =>
         sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && WasHeardLast(from, sender));
 
-    public void OnFrame(in Heard heard, List<NodeEvent> told)
+    public void OnFrame(in ReceivedFrame heard, List<NodeEvent> told)
     {
         if (heard.Sender.Directory.IsNone) return;
         bool isNotice = heard.Kind == MessageKind.IdentityNotice;
@@ -112,14 +112,14 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
     /// <summary>
     /// Checks that the leader determines again where its log and the peer's agree. After a frame that it rejected, it may use only responses to later rounds.
     /// </summary>
-    private void JudgeForgetting(in Heard heard, bool isRead)
+    private void JudgeForgetting(in ReceivedFrame heard, bool isRead)
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
         if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))
             throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} or trusts answers that are under way");
     }
 
-    private bool IsNoMember(in Heard heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
+    private bool IsNoMember(in ReceivedFrame heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
         && (members.Find(heard.From) is not { } member || (!member.Identity.IsNone && member.Identity != heard.Sender.Directory));
 
     private bool WasHeardLast(NodeId from, in DirectoryStamp sender)

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants;
 /// <param name="directory">The identity of the directory.</param>
 /// <param name="incarnation">The node's own identifier for this incarnation.</param>
 /// <param name="before">The previous incarnation, or null if there was none.</param>
-internal sealed class DirectoryPast(NodeIdentity directory, Incarnation incarnation, DirectoryPast? before)
+internal sealed class DirectoryIncarnation(NodeIdentity directory, Incarnation incarnation, DirectoryIncarnation? before)
 {
     public NodeIdentity Directory { get; } = directory;
 
@@ -18,18 +18,18 @@ internal sealed class DirectoryPast(NodeIdentity directory, Incarnation incarnat
     /// <summary>
     /// Whether this incarnation runs on a stale copy of the directory. Another copy has since made promises that this one does not know about.
     /// </summary>
-    public bool IsOlderImage { get; init; }
+    public bool IsStaleCopy { get; init; }
 
     /// <summary>Whether this incarnation runs on another cluster's directory.</summary>
-    public bool IsEstranged { get; init; }
+    public bool IsFromOtherCluster { get; init; }
 
     /// <summary>The number of times that the node's disk had lost data when this incarnation began.</summary>
     public int Losses { get; init; }
 
     /// <summary>Returns true if this incarnation is <paramref name="other"/> or descends from it.</summary>
-    public bool Continues(DirectoryPast other)
+    public bool Continues(DirectoryIncarnation other)
     {
-        for (DirectoryPast? life = this; life is not null; life = life.Before)
+        for (DirectoryIncarnation? life = this; life is not null; life = life.Before)
         {
             if (life == other) return true;
         }
@@ -37,5 +37,5 @@ internal sealed class DirectoryPast(NodeIdentity directory, Incarnation incarnat
         return false;
     }
 
-    private DirectoryPast? Before { get; } = before;
+    private DirectoryIncarnation? Before { get; } = before;
 }

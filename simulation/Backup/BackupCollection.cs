@@ -16,7 +16,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Backups;
 
 /// <summary>Takes backups with the production classes during one run, and stores them.</summary>
-internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
+internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Func<Backup>> _taken = [];
 

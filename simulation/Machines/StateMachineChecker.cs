@@ -20,7 +20,7 @@ namespace DEngine.Simulation.Machines;
 /// <summary>
 /// Checks an application state machine. Every node must return the same replies as a <see cref="ReferenceReplica"/>, and hold the same state at the same index.
 /// </summary>
-internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, StepLimits limits = default, MachineForms forms = default)
+internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranches branches, StepLimits limits = default, MachineForms forms = default)
 {
     /// <summary>
     /// The limit on fired timers and call results while clients are working, beyond which timers and calls are held back. Otherwise, one that immediately
@@ -46,18 +46,18 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public int JsonCommands => own == Warehouse.Own ? _commands : 0;
 
-    public OwnMachine Own => own;
+    public MachineDefinition Own => own;
 
-    public string Name { get; init; } = OwnMachine.Name;
+    public string Name { get; init; } = MachineDefinition.Name;
 
     /// <summary>The first version that keeps its state in its own files, or 0 if none does.</summary>
     public int DurableFrom { get; init; }
 
     /// <summary>The checker of the run's second custom state machine, or null if there is none.</summary>
-    public MachineBooks? Second { get; init; }
+    public StateMachineChecker? Second { get; init; }
 
     /// <summary>This checker, followed by <see cref="Second"/> if there is one.</summary>
-    public IEnumerable<MachineBooks> All => Second is null ? [this] : [this, Second];
+    public IEnumerable<StateMachineChecker> All => Second is null ? [this] : [this, Second];
 
     /// <summary>Whether a replica of this state machine or of the second one can halt in a correct run.</summary>
     public bool MayHalt => own.CreateOld is not null || DurableFrom > 0 || Second?.MayHalt == true;
@@ -82,7 +82,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <summary>Whether the cluster was started from a backup of another cluster.</summary>
     public bool IsRestored { get; private set; }
 
-    public OutsideWorld Outside { get; private set; } = new(own);
+    public ExternalSystem Outside { get; private set; } = new(own);
 
     /// <summary>The timers and calls that are pending on the current branch.</summary>
     public ServiceData Data => _replicas.GetValueOrDefault(branches.Current)?.Data ?? ServiceData.Blank;
@@ -94,7 +94,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// Whether leaders may fire timers, and make or time out external calls. It depends on how often they have done so, until the end of the run sets it
     /// explicitly.
     /// </summary>
-    public bool MayWorkUnasked { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
+    public bool MayRunTimersAndCalls { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
 
     /// <summary>The steps that the model has seen on the current branch, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
@@ -103,18 +103,18 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     public int Version { get; private set; }
 
     /// <summary>Creates the checkers for a run's state machines, or returns null if it has none.</summary>
-    public static MachineBooks? Of(RunPlan plan, CommittedBranches branches)
+    public static StateMachineChecker? Of(RunPlan plan, CommittedBranches branches)
     {
         if (plan.Machine is not { } own) return null;
         ApplicationPlan application = plan.Application;
         bool isSecondDurable = application.SecondMachine == SecondMachine.Durable;
-        return new MachineBooks(own, branches, plan.Node.Limits, MachineForms.Of(application, application.DurableFrom > 0))
+        return new StateMachineChecker(own, branches, plan.Node.Limits, MachineForms.Of(application, application.DurableFrom > 0))
         {
             DurableFrom = application.DurableFrom,
             Second = application.SecondMachine == SecondMachine.No || own.IsService ? null
-                : new MachineBooks(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(application, isSecondDurable))
+                : new StateMachineChecker(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(application, isSecondDurable))
                 {
-                    Name = OwnMachine.PartnerName,
+                    Name = MachineDefinition.PartnerName,
                     DurableFrom = isSecondDurable ? 1 : 0,
                 },
         };
@@ -140,7 +140,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// Takes over the state of the cluster from whose backup this one is restored. Entries keep their times, and the handlers, the event reader and the
     /// external system remember everything.
     /// </summary>
-    public void Inherit(MachineBooks old)
+    public void Inherit(StateMachineChecker old)
     {
         (Clock, _keys, Backlog, Outside) = (old.Clock, old._keys, old.Backlog, old.Outside.Copy());
         IsRestored = true;

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Scenarios.Effects;
 /// <param name="count">Returns a counter that increases whenever something runs into such a fault on the affected links or node.</param>
 /// <param name="lasts">Returns whether the fault is still active.</param>
 /// <param name="reason">The message to report if nothing ran into the fault.</param>
-internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reason)
+internal sealed class OngoingFault(Func<long> count, Func<bool> lasts, string reason)
 {
     private readonly long _before = count();
     private long? _after;
@@ -18,7 +18,7 @@ internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reaso
     public bool HasHindered => (_after ?? count()) > _before;
 
     /// <summary>Creates a tracker for a step, or returns null if the step is not an ongoing fault.</summary>
-    public static Hindrance? Of(Step step, SimulatedWorld world)
+    public static OngoingFault? Of(Step step, SimulatedWorld world)
     {
         SimulatedNetwork network = world.Network;
         return (step, step is NodeStep ofNode ? world.Nodes[ofNode.Node] : null) switch

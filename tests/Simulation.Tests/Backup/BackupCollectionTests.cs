@@ -13,11 +13,11 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Backups;
 
 /// <summary>A directory is not what the simulator knows of it, so that a right backup of it looks like a wrong one.</summary>
-public sealed class BackupShelfTests
+public sealed class BackupCollectionTests
 {
     private readonly Stage _stage = new();
 
-    private BackupShelf Shelf => _stage.World.Backups;
+    private BackupCollection Shelf => _stage.World.Backups;
 
     [Fact]
     public void A_directory_with_entries_is_saved()

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Hardships;
 /// An application that writes each key once, remembers the acknowledged values, and reads them back. Each call runs the simulation until its operation has
 /// finished.
 /// </summary>
-internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
+internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>The starting operation number, which is above the numbers of all operations that clients generate themselves.</summary>
     private const long FirstNumber = 3_000_000;

@@ -3,7 +3,7 @@ namespace DEngine.Simulation.Checking;
 /// <summary>
 /// Counts how many unplaced steps observe each string. It is a Fenwick tree, so a single range query covers all strings that extend a given state.
 /// </summary>
-internal sealed class Lookouts(ValueTable values)
+internal sealed class ObserverCounts(ValueTable values)
 {
     private readonly int[] _tree = new int[values.Count + 1];
 

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// <param name="mayBeWrong">
 /// Returns whether the snapshot that ends at a position may fail verification, because it was corrupted or a chunk was forged for this node.
 /// </param>
-internal sealed class IntakeChecker(NodeId node, Func<LogPosition, bool> mayBeWrong)
+internal sealed class SnapshotReceiveChecker(NodeId node, Func<LogPosition, bool> mayBeWrong)
 {
     private SnapshotResult.Stored? _stored;
 

@@ -8,11 +8,11 @@ namespace DEngine.Simulation.Machines.Services;
 /// <summary>
 /// The period of a run in which the external system is unavailable. It ends at the latest when the faults end, and a restored cluster has no outage.
 /// </summary>
-internal readonly record struct OutsideOutage(TimeSpan From, TimeSpan Until)
+internal readonly record struct ExternalSystemOutage(TimeSpan From, TimeSpan Until)
 {
     /// <param name="plan">The plan of the run.</param>
     /// <param name="chance">The probability that the run has an outage at all.</param>
-    public static OutsideOutage Draw(RunPlan plan, double chance)
+    public static ExternalSystemOutage Draw(RunPlan plan, double chance)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Outside);
 

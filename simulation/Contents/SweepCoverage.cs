@@ -4,11 +4,11 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.Contents;
 
 /// <summary>Collects which quantities occurred in the runs of a sweep, alone and in pairs, to reveal gaps in coverage. Not thread-safe.</summary>
-internal sealed class SweepContents
+internal sealed class SweepCoverage
 {
     private static readonly int[] Percentiles = [10, 25, 50, 75, 90, 99, 100];
 
-    private readonly List<RunContents> _runs = [];
+    private readonly List<RunCoverage> _runs = [];
 
     /// <summary>The lowest seed in which each quantity occurred.</summary>
     private readonly SortedDictionary<Quantity, ulong> _firstSeeds = [];

@@ -11,16 +11,16 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-public sealed class CommandBooksTests
+public sealed class CommandOutcomeCheckerTests
 {
     private static readonly byte[] One = Put("a"), Other = Put("b");
     private readonly CommittedStates _states;
-    private readonly CommandBooks _books;
+    private readonly CommandOutcomeChecker _books;
 
-    public CommandBooksTests()
+    public CommandOutcomeCheckerTests()
     {
-        var branches = new CommittedBranches(PlainPlan.Create(), new RunContents());
-        (_states, _books) = (branches.Current, new CommandBooks(branches));
+        var branches = new CommittedBranches(PlainPlan.Create(), new RunCoverage());
+        (_states, _books) = (branches.Current, new CommandOutcomeChecker(branches));
     }
 
     [Fact]
@@ -63,8 +63,8 @@ public sealed class CommandBooksTests
     public void A_reply_that_is_not_the_models_is_noticed()
     {
         Commit(One);
-        CommandBooks.JudgeReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
-        Assert.Throws<ViolationException>(() => CommandBooks.JudgeReply(_states, "client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
+        CommandOutcomeChecker.JudgeReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
+        Assert.Throws<ViolationException>(() => CommandOutcomeChecker.JudgeReply(_states, "client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
     }
 
     [Fact]
@@ -76,11 +76,11 @@ public sealed class CommandBooksTests
         store.Apply(new(2), Other, new ArrayBufferWriter<byte>());
         store.Publish(2);
         var node = new NodeId(1);
-        ReadPromises.JudgeCounts(_states, node, sessions: 0, store.View());
-        Assert.Throws<ViolationException>(() => ReadPromises.JudgeCounts(_states, node, sessions: 1, store.View()));
-        Assert.Throws<ViolationException>(() => ReadPromises.JudgeValue(_states, node, "k", store.View()));
-        Assert.Throws<ViolationException>(() => ReadPromises.OnRestored(_states, node, store.View()));
-        Assert.Throws<ViolationException>(() => ReadPromises.JudgeScan(_states, "client 0", "k", 2, []));
+        ReadConsistencyChecker.JudgeCounts(_states, node, sessions: 0, store.View());
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeCounts(_states, node, sessions: 1, store.View()));
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeValue(_states, node, "k", store.View()));
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.OnRestored(_states, node, store.View()));
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeScan(_states, "client 0", "k", 2, []));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Workload;
 /// in one process do. It also checks the router: every operation must complete by its deadline, and an operation that was definitely rejected must not be
 /// reported as unknown.
 /// </summary>
-internal sealed class NativeWay : IClientPort, IWireUser
+internal sealed class NativeClientTransport : IClientPort, IWireUser
 {
     private readonly SimulatedWorld _world;
     private readonly int _index;
@@ -36,7 +36,7 @@ internal sealed class NativeWay : IClientPort, IWireUser
     /// <param name="world">The simulated world.</param>
     /// <param name="plan">The plan of the run.</param>
     /// <param name="index">The index of the client that owns the instance, which is the first one if several share it.</param>
-    public NativeWay(SimulatedWorld world, RunPlan plan, int index)
+    public NativeClientTransport(SimulatedWorld world, RunPlan plan, int index)
     {
         _world = world;
         _index = index;

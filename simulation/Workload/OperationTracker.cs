@@ -20,7 +20,7 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>Reports one client's requests and responses to the checkers, and tracks what the client has learned.</summary>
-internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int client)
+internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int client)
 {
     private const double SecondMachineShare = 0.4;
 
@@ -33,9 +33,9 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// <summary>Answers a service's query immediately. Returns the rest of the operation, which for a query is just the increment that carried it.</summary>
     public OperationStep AnswerQuery(OperationStep step)
     {
-        if (!IsForService(step) || !world.Machine!.IsQuery(OwnMachine.Unescape(step.Value))) return step;
+        if (!IsForService(step) || !world.Machine!.IsQuery(MachineDefinition.Unescape(step.Value))) return step;
         world.Machine.Clock.Skip(step.TimeSkip);
-        world.Machine.Query(client, OwnMachine.Unescape(step.Value), step.Aim);
+        world.Machine.Query(client, MachineDefinition.Unescape(step.Value), step.Aim);
         return step with { Value = "", TimeSkip = TimeSpan.Zero, Aim = DeadlineAim.None };
     }
 
@@ -101,7 +101,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         {
             // A deletion and a failed compare-and-swap both reveal the previous value, so the linearizability search must find an instant at which the key had
             // that value.
-            string? found = CommandBooks.FoundBy(branch, parsed.Revision, operation.Key);
+            string? found = CommandOutcomeChecker.FoundBy(branch, parsed.Revision, operation.Key);
             world.History.OkHavingFound(client, now, HistoryValue.From(found), hasDeleted: parsed.Succeeded);
             return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
         }
@@ -178,7 +178,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     {
         CommittedStates branch = world.Commands.OnApplied(Client, operation.Command, index);
         world.Reads.OnAcknowledged(branch.PositionAt(index));
-        CommandBooks.JudgeReply(branch, Client, reply, index);
+        CommandOutcomeChecker.JudgeReply(branch, Client, reply, index);
         return branch;
     }
 
@@ -193,8 +193,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     private byte[] BeginProposal(ClientOperation operation)
     {
         bool isForSecond = new Draws(plan.Seed).Of(Concern.Application, 1 + client, operation.Step.Number).Chance(SecondMachineShare);
-        MachineBooks machine = isForSecond ? world.Machine!.Second ?? world.Machine : world.Machine!;
-        (byte[] prefix, byte[] proposed) = (NamePrefix.Of(machine.Name), OwnMachine.Unescape(operation.Step.Value));
+        StateMachineChecker machine = isForSecond ? world.Machine!.Second ?? world.Machine : world.Machine!;
+        (byte[] prefix, byte[] proposed) = (NamePrefix.Of(machine.Name), MachineDefinition.Unescape(operation.Step.Value));
         byte[] command = plan.Application.BatchPercent > 0 && proposed.Length > 1
             ? CommandBatch.Encode(prefix, [.. proposed.Select(single => new ReadOnlyMemory<byte>([single]))]).Span.ToArray()
             : [.. prefix, .. proposed];
@@ -205,7 +205,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     private byte[] BeginCall(ClientOperation operation)
     {
         ulong number = (operation.Number * (ulong)plan.Workload.ClientCount) + (ulong)client;
-        return world.Machine!.CallOf(OwnMachine.Unescape(operation.Step.Value), number, operation.Step.Aim).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
+        return world.Machine!.CallOf(MachineDefinition.Unescape(operation.Step.Value), number, operation.Step.Aim).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;
@@ -254,7 +254,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         _scanned.Clear();
         _scanned.AddRange(answer.FirstPage);
         if (answer.HasMore) answer.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
-        ReadPromises.JudgeScan(answer.Branch!, Client, prefix, answer.View.AppliedIndex, _scanned);
+        ReadConsistencyChecker.JudgeScan(answer.Branch!, Client, prefix, answer.View.AppliedIndex, _scanned);
     }
 
     private static long LoginIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login;

@@ -7,12 +7,12 @@ namespace DEngine.Simulation.Archives;
 /// <summary>
 /// The restore points that one full backup and the log files after it can restore. The checkers compute them independently of the engine's catalog.
 /// </summary>
-internal readonly record struct Stretch(ArchiveHistory History, long FirstIndex, ArchivePoint Last)
+internal readonly record struct RestorableRange(ArchiveHistory History, long FirstIndex, ArchivePoint Last)
 {
-    public static List<Stretch> In(MemoryArchive archive)
+    public static List<RestorableRange> In(MemoryArchive archive)
     {
         ArchiveFile[] files = [.. archive.Files];
-        return [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(full => new Stretch(full.History, full.Last.Index, files.Aggregate(
+        return [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(full => new RestorableRange(full.History, full.Last.Index, files.Aggregate(
             full.Last,
             (last, run) => run.Kind == ArchiveFileKind.Run && run.History == full.History && run.FirstIndex <= last.Index + 1 && run.Last.Index > last.Index ? run.Last : last)))];
     }

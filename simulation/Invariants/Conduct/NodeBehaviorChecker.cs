@@ -21,7 +21,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// Observes everything that one incarnation of a node receives and sends, and forwards it to the checkers of node behavior. Their rules hold under any fault
 /// and with any clock. They specify guarantees and <see cref="Bounds"/>, but never the pass in which a message is sent.
 /// </summary>
-internal sealed class ConductChecker
+internal sealed class NodeBehaviorChecker
 {
     private readonly List<PendingOrder> _orders = [];
     private readonly Node _node;
@@ -31,18 +31,18 @@ internal sealed class ConductChecker
     private readonly PeerViews _peers;
     private readonly CampaignChecker _campaigns;
     private readonly VoteChecker _votes;
-    private readonly ReignChecker _reign;
+    private readonly LeadershipChecker _reign;
     private readonly PreferenceChecker _preference;
     private readonly FollowerChecker _follower;
     private readonly TrafficChecker _traffic;
     private readonly ReplyChecker _replies;
     private readonly ReportChecker _reports;
-    private readonly IntakeChecker _intake;
+    private readonly SnapshotReceiveChecker _intake;
     private readonly SavingChecker _saving;
     private readonly RecoveryNoticeChecker _notices;
     private readonly StampChecker _stamps;
     private readonly ReadIndexChecker _reads;
-    private Stance _stance;
+    private RoleState _stance;
     private long _lastIndex;
     private int _eventsBefore;
     private bool _isExpected;
@@ -50,14 +50,14 @@ internal sealed class ConductChecker
     /// <summary>The time of the current input or pass. The node reads its clock only once, and a pass may be paused.</summary>
     private TimeSpan _now;
 
-    public ConductChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
+    public NodeBehaviorChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
     {
         (_node, _raft, _network, _reads, _now) = (node, node.Raft, network, reads, now);
-        (_stance, _lastIndex) = (Stance.Of(_raft), _raft.Log.LastIndex);
+        (_stance, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
         _peers = new PeerViews(_raft);
         _campaigns = new CampaignChecker(_raft, options.Raft, _disk, now);
         _votes = new VoteChecker(_raft, _campaigns);
-        _reign = new ReignChecker(_raft, options.Raft, _disk, _peers);
+        _reign = new LeadershipChecker(_raft, options.Raft, _disk, _peers);
         _preference = new PreferenceChecker(node, options);
         Successors = new SuccessorChecker(
             node, options.Raft, _peers, peer => network.IsConnected(peer) && (network as IStopView)?.IsConnected(peer) != false);
@@ -65,7 +65,7 @@ internal sealed class ConductChecker
         _traffic = new TrafficChecker(_raft, options.Raft, _peers);
         _replies = new ReplyChecker(_raft, options.Raft, _disk);
         _reports = new ReportChecker(node);
-        _intake = new IntakeChecker(node.Id, maySnapshotBeWrong);
+        _intake = new SnapshotReceiveChecker(node.Id, maySnapshotBeWrong);
         _saving = new SavingChecker(node.Id, options.Snapshots);
         _notices = new RecoveryNoticeChecker(_raft);
         _stamps = new StampChecker(_raft);
@@ -80,7 +80,7 @@ internal sealed class ConductChecker
 
     public SuccessorChecker Successors { get; }
 
-    /// <summary>See <see cref="Heard.IsValid"/>.</summary>
+    /// <summary>See <see cref="ReceivedFrame.IsValid"/>.</summary>
     public bool WasFrameValid { get; private set; }
 
     /// <summary>Called when an input or a pass begins.</summary>
@@ -95,7 +95,7 @@ internal sealed class ConductChecker
     public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
     {
         (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
-        var heard = new Heard(from, frame, sender, IsValid: false);
+        var heard = new ReceivedFrame(from, frame, sender, IsValid: false);
         _replies.BeforeFrame();
         _follower.BeforeFrame();
         _reads.BeforeFrame(heard);
@@ -108,22 +108,22 @@ internal sealed class ConductChecker
             MessageKind.ForwardedResult => heard.As<ForwardedResult>().Status != CommandStatus.Applied,
             _ => false,
         };
-        if (isRefusal) Requests.OnUpset();
+        if (isRefusal) Requests.OnDisruption();
     }
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
     {
         // The directory checks verify when a node may accept a peer's new incarnation, so that is not checked here.
-        var heard = new Heard(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
+        var heard = new ReceivedFrame(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
         WasFrameValid = heard.IsValid;
-        Stance before = _stance;
+        RoleState before = _stance;
         _campaigns.OnFrame(heard, before, _now);
         _reign.OnFrame(heard, before, _now);
         _preference.OnFrame(heard, _now);
         Successors.OnFrame(heard, _now);
         VoteAnswered? vote = Told<VoteAnswered>();
         if (heard.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(heard, before, vote, _now);
-        if (before.LeadsOn(_raft)) _peers.OnFrame(heard, _now);
+        if (before.IsStillLeader(_raft)) _peers.OnFrame(heard, _now);
         if (heard.Kind == MessageKind.RecoveryNotice) OnNotice(heard);
         Advance();
         bool isRefused = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
@@ -187,7 +187,7 @@ internal sealed class ConductChecker
         _peers.Refresh(_now);
         _traffic.OnSent(target, frame, _now);
         if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _stance, _now);
-        if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, Heard.Read<RecoveryNotice>(frame));
+        if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, ReceivedFrame.Read<RecoveryNotice>(frame));
         if (kind == MessageKind.ForwardedCommand && !_network.IsConnected(target))
             throw new ViolationException($"ANS {_raft.Id} forwards a command to {target} without a connection, and could have refused it for certain");
     }
@@ -198,7 +198,7 @@ internal sealed class ConductChecker
         _preference.OnEvent(happened, _now);
         if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtect(_stance, _now))
             throw new ViolationException($"TOLD {_raft.Id} tells {happened}, although it hears a leader and has not been refused");
-        if (happened is RoleChange) Requests.OnUpset();
+        if (happened is RoleChange) Requests.OnDisruption();
     }
 
     public void OnSubmitted(long ticket) => _disk.OnSubmitted(ticket, _now);
@@ -232,11 +232,11 @@ internal sealed class ConductChecker
         if (_raft.IsLeader && _raft.Log.LastIndex > _lastIndex) _stamps.OnAppended(_raft.Log[_raft.Log.LastIndex].Stamp.Time, _now);
         _peers.Refresh(_now);
         Successors.OnStep(_stance, _now);
-        (_stance, _lastIndex) = (Stance.Of(_raft), _raft.Log.LastIndex);
+        (_stance, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
         _reads.Look();
     }
 
-    private void OnNotice(in Heard heard)
+    private void OnNotice(in ReceivedFrame heard)
     {
         RecoveryNotice notice = heard.As<RecoveryNotice>();
         _notices.OnHeard(heard.From, notice);

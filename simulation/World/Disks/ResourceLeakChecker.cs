@@ -8,7 +8,7 @@ namespace DEngine.Simulation.World.Disks;
 /// Tracks the resources that one process has opened and not closed (S3). A run is too short for a leak to do harm, but a real server would run out of file
 /// descriptors, or keep a deleted file or an old state alive.
 /// </summary>
-internal sealed class Holdings(NodeId node)
+internal sealed class ResourceLeakChecker(NodeId node)
 {
     /// <summary>The limit on open files. It is far more than the log and the snapshot work need at the same time, but a leak soon exceeds it.</summary>
     private const int FilesMax = 12;

@@ -9,7 +9,7 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>Simulates the external systems that a service calls. They remember their effects and responses, whatever the cluster loses.</summary>
-internal sealed class OutsideWorld(OwnMachine own)
+internal sealed class ExternalSystem(MachineDefinition own)
 {
     private ImmutableDictionary<(string Message, string Key), ServiceCommand.EndCall> _first = ImmutableDictionary<(string, string), ServiceCommand.EndCall>.Empty;
     private ImmutableHashSet<(CallId Id, CallOutcome Outcome, string Body)> _given = [];
@@ -20,7 +20,7 @@ internal sealed class OutsideWorld(OwnMachine own)
     private MessageTable NewestMessages => field ??= ((IServiceHolder)own.Create()).Service.Messages;
 
     /// <summary>Returns an independent copy for a restored cluster, which must not see the calls of other restored clusters.</summary>
-    public OutsideWorld Copy() => new(own) { _first = _first, _given = _given, Effects = Effects };
+    public ExternalSystem Copy() => new(own) { _first = _first, _given = _given, Effects = Effects };
 
     /// <summary>Handles a request, and returns its outcome.</summary>
     /// <param name="service">The service on the calling node. It may be of the previous release, whose types are different classes.</param>

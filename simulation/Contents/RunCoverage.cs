@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Contents;
 
 /// <summary>Holds the count of each <see cref="Quantity"/> for one run.</summary>
-internal sealed class RunContents
+internal sealed class RunCoverage
 {
     private readonly long[] _counts = new long[Enum.GetValues<Quantity>().Length];
     private bool _isSettled;
@@ -26,7 +26,7 @@ internal sealed class RunContents
     {
         _isSettled = true;
         string[] members = [.. world.Checker.CommittedMemberships.Select(committed => committed.ToString())];
-        Reach(Quantity.MemberChanges, members.Zip(members.Skip(1)).Count(step => step.First != step.Second));
+        RecordMax(Quantity.MemberChanges, members.Zip(members.Skip(1)).Count(step => step.First != step.Second));
     }
 
     public void Add(Quantity quantity)
@@ -38,26 +38,26 @@ internal sealed class RunContents
         }
     }
 
-    public void Reach(Quantity quantity, long value) => _counts[(int)quantity] = Math.Max(this[quantity], value);
+    public void RecordMax(Quantity quantity, long value) => _counts[(int)quantity] = Math.Max(this[quantity], value);
 
     public void OnSaved(SimulatedDisk disk, SnapshotId snapshot)
     {
         Add(Quantity.Snapshots);
-        Reach(Quantity.SnapshotBytes, snapshot.Bytes);
+        RecordMax(Quantity.SnapshotBytes, snapshot.Bytes);
         IReadOnlyList<string> names = disk.Shown();
-        Reach(Quantity.KeptSnapshots, names.Count(name => SnapshotName.TryParse(name, out _)));
-        Reach(Quantity.SpareSegments, names.Count(name => name.EndsWith(".old", StringComparison.Ordinal)));
+        RecordMax(Quantity.KeptSnapshots, names.Count(name => SnapshotName.TryParse(name, out _)));
+        RecordMax(Quantity.SpareSegments, names.Count(name => name.EndsWith(".old", StringComparison.Ordinal)));
         if (!names.Contains(SnapshotName.Of(snapshot.Last))) return;
         int pieces = 0;
         var chunks = new SnapshotVerifier((in chunk, _) => pieces += chunk.Section == SnapshotSection.Sessions ? 1 : 0);
         chunks.Add(disk.Peek(SnapshotName.Of(snapshot.Last)));
-        Reach(Quantity.SessionPieces, pieces);
+        RecordMax(Quantity.SessionPieces, pieces);
     }
 
     public void OnCheckpoint(RowStore rows)
     {
         Add(Quantity.Checkpoints);
-        Reach(Quantity.CleanedSlabBytes, rows.RetiredBytes);
+        RecordMax(Quantity.CleanedSlabBytes, rows.RetiredBytes);
     }
 
     public void OnStoreJob(StoreJob job)
@@ -82,24 +82,24 @@ internal sealed class RunContents
     }
 
     /// <summary>Adds the quantities that can be read from the world after the run has ended.</summary>
-    public RunContents Finish(SimulatedWorld world)
+    public RunCoverage Finish(SimulatedWorld world)
     {
-        Reach(Quantity.Nodes, world.Nodes.Length);
-        Reach(Quantity.Entries, world.States.LastIndex);
-        Reach(Quantity.Elections, world.Checker.Elections);
-        Reach(Quantity.RaisedVersions, world.Machine?.Version > 1 ? 1 : 0);
-        Reach(Quantity.JsonCommands, world.Machine?.JsonCommands ?? 0);
-        Reach(Quantity.FiredTimers, world.Machine?.Fires ?? 0);
-        Reach(Quantity.WrongStates, world.Divergence.WrongCount);
+        RecordMax(Quantity.Nodes, world.Nodes.Length);
+        RecordMax(Quantity.Entries, world.States.LastIndex);
+        RecordMax(Quantity.Elections, world.Checker.Elections);
+        RecordMax(Quantity.RaisedVersions, world.Machine?.Version > 1 ? 1 : 0);
+        RecordMax(Quantity.JsonCommands, world.Machine?.JsonCommands ?? 0);
+        RecordMax(Quantity.FiredTimers, world.Machine?.Fires ?? 0);
+        RecordMax(Quantity.WrongStates, world.Divergence.WrongCount);
         for (long index = 1; index <= world.States.LastIndex; index++)
         {
-            Reach(Quantity.Keys, world.States.At(index).Records.Count);
-            Reach(Quantity.EntryBytes, world.States.EntryAt(index).Payload.Length);
+            RecordMax(Quantity.Keys, world.States.At(index).Records.Count);
+            RecordMax(Quantity.EntryBytes, world.States.EntryAt(index).Payload.Length);
         }
 
         foreach (string name in world.Nodes.ToArray().SelectMany(node => node.Disk.Shown()))
         {
-            if (SegmentName.TryParse(name, out long sequence)) Reach(Quantity.Segments, sequence);
+            if (SegmentName.TryParse(name, out long sequence)) RecordMax(Quantity.Segments, sequence);
         }
 
         return this;

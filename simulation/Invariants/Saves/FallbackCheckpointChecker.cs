@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Invariants.Saves;
 /// <param name="node">The node's ID, for error messages.</param>
 /// <param name="disk">The disk of one process that has started.</param>
 /// <param name="deadBytesMin">The minimum number of bytes that older checkpoints may use, which the manual gives as 16 MiB.</param>
-internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadBytesMin)
+internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk, long deadBytesMin)
 {
     private readonly HashSet<string> _deletedPages = [];
     private readonly List<SimulatedInode> _deletedSnapshots = [];

@@ -4,7 +4,7 @@ namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>The release that a node runs from one startup to the next.</summary>
 /// <param name="Level">The newest feature level that the release supports.</param>
-internal sealed record NodeProgram(FeatureLevel Level)
+internal sealed record NodeRelease(FeatureLevel Level)
 {
-    public static NodeProgram New { get; } = new(FeatureLevel.Newest);
+    public static NodeRelease New { get; } = new(FeatureLevel.Newest);
 }

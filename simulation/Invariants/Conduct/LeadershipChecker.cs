@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// Checks that a leader keeps its term while a quorum responds, its disk works and it commits entries, and not much longer than that. It may attempt a
 /// leadership transfer only for a reason, and for a limited time.
 /// </summary>
-internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait disk, PeerViews peers)
+internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, DiskWait disk, PeerViews peers)
 {
     /// <summary>When the node last had a reason to begin a transfer.</summary>
     private TimeSpan? _mayTransferAt;
@@ -19,7 +19,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <summary>Whether this node has a pending admin request from an operator, which it may serve itself in any pass.</summary>
     public bool HasOrder { get; set; }
 
-    public void OnFrame(in Heard heard, in Stance before, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, in RoleState before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
 
@@ -32,7 +32,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <summary>Records that the node has a reason to transfer leadership, such as a request for a transfer or a shutdown.</summary>
     public void OnTransferAsked(TimeSpan now) => _mayTransferAt = now;
 
-    public void OnPass(in Stance before, TimeSpan now)
+    public void OnPass(in RoleState before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
         bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateDamaged || disk.HasWaited(Bounds.TooShort(options), now);

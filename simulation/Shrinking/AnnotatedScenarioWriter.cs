@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Shrinking;
 /// Writes a shrunk run as a scenario that reads from top to bottom. Each line is placed where its event happens. Comments between the lines name the elected
 /// leaders, the processes that exited, and the outcomes that clients saw.
 /// </summary>
-internal sealed class Story : IWorldWatcher
+internal sealed class AnnotatedScenarioWriter : IWorldWatcher
 {
     private const int LinesMax = 25;
     private const int RemarkWidth = 140;
@@ -26,7 +26,7 @@ internal sealed class Story : IWorldWatcher
     private readonly HashSet<int> _up = [];
     private bool _isSettled;
 
-    private Story(Candidate candidate) => _candidate = candidate;
+    private AnnotatedScenarioWriter(Candidate candidate) => _candidate = candidate;
 
     /// <summary>Runs the candidate, and returns its annotated scenario.</summary>
     /// <param name="candidate">The shrunk run.</param>
@@ -34,7 +34,7 @@ internal sealed class Story : IWorldWatcher
     /// <param name="run">The result of running the scenario.</param>
     public static string Tell(Candidate candidate, string remark, out RunResult run)
     {
-        var story = new Story(candidate);
+        var story = new AnnotatedScenarioWriter(candidate);
         Scenario scenario = ScenarioParser.Read("shrunk", ScenarioWriter.Write(candidate.Plan, candidate.Presets, candidate.Script, []))
             .With(candidate.Plan.Machine);
         run = ScenarioRunner.Run(scenario, story).Run;

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// log produces at the index that the node names. No node may expose an older state than it has before, in this incarnation or in one that shut down cleanly.
 /// In addition, a linearizable or lease read must return nothing older than what any client had been told when the read was requested.
 /// </summary>
-internal sealed class ReadPromises(int nodeCount)
+internal sealed class ReadConsistencyChecker(int nodeCount)
 {
     private readonly long[] _shown = new long[nodeCount];
 
