@@ -12,7 +12,7 @@ internal sealed class SweepTotals
 {
     private readonly Lock _lock = new();
     private readonly List<RunResult> _failures = [];
-    private readonly SortedDictionary<Excuse, long> _excuses = [];
+    private readonly SortedDictionary<Exemption, long> _excuses = [];
     private TimeSpan _simulated;
     private long _events;
     private long _operations;
@@ -83,7 +83,7 @@ internal sealed class SweepTotals
             Runs++;
             if (took > _slowest.Time) _slowest = (took, seed);
             Contents?.Add(result);
-            foreach (Excuse excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;
+            foreach (Exemption excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;
             _simulated += result.SimulatedTime;
             _events += result.Events;
             _operations += result.Operations;

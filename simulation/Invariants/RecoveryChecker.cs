@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Invariants;
 /// Checks what nodes report about their recoveries against what they have actually lost. A node that has lost what it acknowledged must report this, no other
 /// node may, and a loss is accepted only when a majority is affected (Y1, Y3).
 /// </summary>
-internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses, int nodeCount)
+internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker excuses, int nodeCount)
 {
     private readonly long[] _acceptedBefore = new long[nodeCount];
     private readonly bool[] _hasLostMajority = new bool[nodeCount];

@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants;
 /// Checks every node after every event, and throws a <see cref="ViolationException"/> at the first violated invariant. Unlike any node, it sees all nodes at
 /// once, and remembers the past.
 /// </summary>
-internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandOutcomeChecker commands, ExcuseBook excuses, Membership? formed)
+internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandOutcomeChecker commands, ExemptionTracker excuses, Membership? formed)
 {
     /// <summary>The number of accepted data losses that a cluster's log remembers, as documented in docs/operating/recovery.md.</summary>
     private const int LossesRemembered = 16;

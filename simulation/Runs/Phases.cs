@@ -71,7 +71,7 @@ internal static class Phases
         if (plan.Machine?.CreatePartner is not null) world.Machine!.MayRunTimersAndCalls = false;
 
         // No node can become the leader in this state, so there is no backlog to wait for.
-        ExcuseBook excuses = world.Excuses;
+        ExemptionTracker excuses = world.Excuses;
         if (!isDone && (excuses.DeadEnds.LacksQuorumOfDisks || excuses.WrongStates.LacksRightMajority
             || (excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
             bound = plan.Node.Raft.ElectionTimeoutMax * 60;
@@ -82,7 +82,7 @@ internal static class Phases
         // The log may overtake a snapshot that is being transferred, and then another snapshot has to follow. If leaders mistake their slow disks for hanging
         // ones, each election restarts the transfer, and adds an entry that may trigger the next snapshot.
         TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan))
-            * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
+            * (ExemptionTracker.DisksMayHang(plan) ? 4 : 1);
 
         // States are compared at a rate that depends on the disk, and a halted replica polls its peers with increasing backoff.
         if (world.Machine is { } books)
@@ -164,7 +164,7 @@ internal static class Phases
         // If disks are slower than elections, most transfers time out, though not all, because each needs two writes that take up to an election timeout. The
         // next election may not succeed immediately either, if it needs every remaining node and each vote waits for such a write. Its winner may also be
         // unable to reach the first target.
-        TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (ExcuseBook.DisksMayHang(plan) ? 240 : 60);
+        TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (ExemptionTracker.DisksMayHang(plan) ? 240 : 60);
         string failed = "";
         SimulatedNode? target = null;
         for (int attempt = AttemptsAtHandOver(plan); attempt > 0; attempt--)

@@ -31,7 +31,7 @@ internal static class StoreMaintenanceChecker
         for (int reign = 0; !HaveEnded() && !world.RunUntil(world.Queue.Now + Reign + (timeout * 2), HaveEnded); reign++)
         {
             if (reign == ReignsMax) return $"LIVE a lease that no client renews does not end: {Phases.Describe(world)}";
-            if (world.LeaderOr(-1) is >= 0 and var leader && !ExcuseBook.DisksMayHang(plan) && Phases.SuccessorOf(world, world.Nodes[leader]) is { } next)
+            if (world.LeaderOr(-1) is >= 0 and var leader && !ExemptionTracker.DisksMayHang(plan) && Phases.SuccessorOf(world, world.Nodes[leader]) is { } next)
                 world.Nodes[leader].TransferLeadership(next.Id);
         }
 

@@ -61,7 +61,7 @@ internal sealed partial class SimulatedWorld
         Addresses = new SimulatedAddresses(plan);
         Orders = new AdminRequestChecker(this, plan);
         Administrators = new AdministratorChecker(this, plan);
-        Excuses = new ExcuseBook(this, plan);
+        Excuses = new ExemptionTracker(this, plan);
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandOutcomeChecker(Branches);
@@ -215,7 +215,7 @@ internal sealed partial class SimulatedWorld
 
     public RunCoverage Contents { get; } = new();
 
-    public ExcuseBook Excuses { get; }
+    public ExemptionTracker Excuses { get; }
 
     public CommittedBranches Branches { get; }
 

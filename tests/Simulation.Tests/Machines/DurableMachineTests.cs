@@ -118,7 +118,7 @@ public sealed class DurableMachineTests
 
     [Theory]
     [InlineData(false, NotAtRest, "")]
-    [InlineData(true, NotAtRest, nameof(Excuse.DurableStateLost))]
+    [InlineData(true, NotAtRest, nameof(Exemption.DurableStateLost))]
     [InlineData(true, NoProgress, "")]
     [InlineData(true, "LIVE a lease that no client renews does not end", "")]
     public void Lost_files_excuse_only_the_outage_of_their_state_machine(bool isLost, string failure, string excuse)
@@ -145,7 +145,7 @@ public sealed class DurableMachineTests
     /// <summary>Node n2 is gone, and n3 needs a snapshot. The wrong time in the files of n1 stands in for a bug that keeps it from committing.</summary>
     [Theory]
     [InlineData(0, "")]
-    [InlineData(10, nameof(Excuse.DurableStateLost))]
+    [InlineData(10, nameof(Exemption.DurableStateLost))]
     public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string excuse)
     {
         var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);

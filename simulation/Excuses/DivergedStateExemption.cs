@@ -7,10 +7,10 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>
-/// Defines the bounds of <see cref="Excuse.WrongStateSpread"/>. A leader distributes its state in snapshots before any node knows that the state is incorrect,
+/// Defines the bounds of <see cref="Exemption.WrongStateSpread"/>. A leader distributes its state in snapshots before any node knows that the state is incorrect,
 /// and digest comparison is decided by majority. Only the membership in effect when a check fails counts.
 /// </summary>
-internal sealed class WrongStateExcuse(SimulatedWorld world)
+internal sealed class DivergedStateExemption(SimulatedWorld world)
 {
     /// <summary>
     /// Whether it remains undecided which state is correct, because the correct voters are not a majority without those that diverged or stopped.
@@ -20,9 +20,9 @@ internal sealed class WrongStateExcuse(SimulatedWorld world)
 
     /// <summary>Returns true if a node may stop although its state is correct, because a majority of its voters have had an incorrect state.</summary>
     public bool ExcusesStop(SimulatedNode node) =>
-        world.Excuses.Take(Excuse.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
+        world.Excuses.Take(Exemption.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
-    public bool ExcusesUndecided() => world.Excuses.Take(Excuse.WrongStateSpread, LacksRightMajority);
+    public bool ExcusesUndecided() => world.Excuses.Take(Exemption.WrongStateSpread, LacksRightMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
         && (node.HasDiverged || node.Aftermath == Aftermath.Down);

@@ -8,11 +8,11 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>
-/// Defines the bounds of <see cref="Excuse.CommittedEntriesLost"/>. A leader may lack committed entries from the time that a data loss is accepted until a
+/// Defines the bounds of <see cref="Exemption.CommittedEntriesLost"/>. A leader may lack committed entries from the time that a data loss is accepted until a
 /// leader elected since then has committed an entry. It may lack only the entries after the last one that a member's disk still holds. Logs that an operator's
 /// admin request discards do not count as holding anything.
 /// </summary>
-internal sealed class AcceptedLossExcuse(SimulatedWorld world)
+internal sealed class AcceptedLossExemption(SimulatedWorld world)
 {
     private readonly HashSet<long> _termsSince = [];
 
@@ -62,23 +62,23 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
     /// <param name="log">The node's log.</param>
     /// <param name="last">The last position of that log when the node was elected.</param>
     public bool ExcusesLeader(RaftLog log, LogPosition last) =>
-        world.Excuses.Take(Excuse.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
+        world.Excuses.Take(Exemption.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
 
     /// <summary>
     /// Returns true if the leader of <paramref name="term"/> may commit entries in place of previously committed ones. Its election was already checked, but a
     /// node whose log was discarded may have committed more entries since then.
     /// </summary>
     public bool ExcusesFork(long term) => world.Excuses.Take(
-        Excuse.CommittedEntriesLost,
+        Exemption.CommittedEntriesLost,
         (_termsSince.Contains(term) || _termsBefore.Contains(term))
-        && (world.Excuses.Taken.Contains(Excuse.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
+        && (world.Excuses.Taken.Contains(Exemption.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
 
     /// <summary>
     /// Returns true if a leader may commit entries that diverge from the cluster's log, because its log was discarded and it is counting acknowledgments from
     /// before the loss.
     /// </summary>
     public bool ExcusesCommit(NodeId leader, long term) =>
-        world.Excuses.Take(Excuse.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
+        world.Excuses.Take(Exemption.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
 
     /// <summary>
     /// Returns the last committed entry that the disk of a current member holds. After an admin request, the node must also be a member according to

@@ -8,7 +8,7 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>Each excuse is given just inside its bound and refused just outside. No seed of a correct engine would notice a bound that is too wide.</summary>
-public sealed class ExcuseTests
+public sealed class ExemptionTests
 {
     private const string Write = "c0 put x 1; until c0 ok; wait 100ms";
     private const string Loses = "losing what was not synced for 1ms";
@@ -17,7 +17,7 @@ public sealed class ExcuseTests
     public void A_leader_may_lack_entries_only_after_an_accepted_loss_that_no_disk_makes_up_for_and_until_one_has_committed()
     {
         var stage = new Stage();
-        (AcceptedLossExcuse losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
+        (AcceptedLossExemption losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
         Assert.False(losses.ExcusesLeader(log, log.Last));
         losses.OnAccepted(log, isOrdered: false);
         losses.OnElected(2);
@@ -31,19 +31,19 @@ public sealed class ExcuseTests
 
     [Theory]
     [InlineData("", "disk n2 loses hard-state for 5ms", "")]
-    [InlineData("", "disk n2 loses hard-state for 5ms; disk n3 loses hard-state for 5ms", nameof(Excuse.NoQuorumOfDisks))]
+    [InlineData("", "disk n2 loses hard-state for 5ms; disk n3 loses hard-state for 5ms", nameof(Exemption.NoQuorumOfDisks))]
     [InlineData("", "crash n2; crash n3", "")]
     [InlineData("", "wipe n2 for 5ms", "")]
-    [InlineData("", "wipe n2 for 5ms; wipe n3 for 5ms", nameof(Excuse.VotersWiped))]
+    [InlineData("", "wipe n2 for 5ms; wipe n3 for 5ms", nameof(Exemption.VotersWiped))]
     [InlineData("witnesses 1", "crash n1", "")]
-    [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Excuse.OnlyWitnessLeft))]
+    [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Exemption.OnlyWitnessLeft))]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
-    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Excuse.NoSoundState))]
+    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Exemption.NoSoundState))]
     public void A_cluster_may_stand_still_only_when_too_few_nodes_have_what_it_takes(string settings, string faults, string excuse)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
         foreach (var node in stage.World.Nodes) node.LookAtDisk();
-        ExcuseBook book = stage.World.Excuses;
+        ExemptionTracker book = stage.World.Excuses;
         book.DeadEnds.Take("LIVE no progress");
         Assert.Equal(excuse, string.Join(' ', book.Taken));
     }
@@ -54,21 +54,21 @@ public sealed class ExcuseTests
     public void A_right_node_may_stop_or_stay_undecided_only_against_a_majority_of_wrong_ones(string faults, bool isExcused)
     {
         var stage = new Stage($"{faults}; {Write}");
-        WrongStateExcuse wrong = stage.World.Excuses.WrongStates;
+        DivergedStateExemption wrong = stage.World.Excuses.WrongStates;
         Assert.Equal((isExcused, isExcused), (wrong.ExcusesStop(stage[1]), wrong.ExcusesUndecided()));
     }
 
     [Theory]
     [InlineData("", 1, "")]
     [InlineData("election 150ms..300ms, disk-latency 100us..149ms", 1, "")]
-    [InlineData("election 150ms..300ms, disk-latency 100us..150ms", 12, nameof(Excuse.SlowDisk))]
+    [InlineData("election 150ms..300ms, disk-latency 100us..150ms", 12, nameof(Exemption.SlowDisk))]
     [InlineData("election 150ms..300ms, disk-latency 100us..150ms", 13, "")]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..124ms", 1, "")]
-    [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Excuse.SlowLink))]
+    [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Exemption.SlowLink))]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 13, "")]
     public void A_few_elections_at_peace_are_allowed_only_where_a_healthy_disk_or_link_may_take_a_timeout(string settings, long terms, string excuse)
     {
-        var book = new ExcuseBook(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
+        var book = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
         Assert.Equal((excuse.Length > 0, excuse), (book.ExcusesElections(terms), string.Join(' ', book.Taken)));
     }
 
@@ -86,7 +86,7 @@ public sealed class ExcuseTests
     [Fact]
     public void Only_a_record_in_doubt_may_be_taken_for_damage()
     {
-        ExcuseBook book = new Stage().World.Excuses;
+        ExemptionTracker book = new Stage().World.Excuses;
         Assert.Equal((false, true), (book.ExcusesClaim(~PastDamage.Doubt), book.ExcusesClaim(PastDamage.Doubt)));
     }
 

@@ -8,25 +8,25 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>Defines the bounds of all exemptions, and records the ones that a run has used. Ask for an exemption only after its check has failed.</summary>
-internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
+internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>The maximum number of terms that may begin in the ten fault-free election timeouts. Votes may split repeatedly by chance.</summary>
     private const int TermsAtPeaceMax = 12;
 
     private const int SurplusSnapshotsMax = 2;
 
-    private readonly SortedSet<Excuse> _taken = [];
+    private readonly SortedSet<Exemption> _taken = [];
 
-    public IReadOnlyCollection<Excuse> Taken => _taken;
+    public IReadOnlyCollection<Exemption> Taken => _taken;
 
-    public AcceptedLossExcuse Losses { get; } = new(world);
+    public AcceptedLossExemption Losses { get; } = new(world);
 
-    public WrongStateExcuse WrongStates { get; } = new(world);
+    public DivergedStateExemption WrongStates { get; } = new(world);
 
-    public DeadEndExcuses DeadEnds { get; } = new(world, plan);
+    public LivenessExemptions DeadEnds { get; } = new(world, plan);
 
     /// <summary>Records the exemption if it applies, and returns whether it does.</summary>
-    public bool Take(Excuse excuse, bool applies)
+    public bool Take(Exemption excuse, bool applies)
     {
         if (applies) _taken.Add(excuse);
         return applies;
@@ -34,7 +34,7 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 
     /// <summary>Returns true if this many terms may begin while no fault is injected.</summary>
     public bool ExcusesElections(long terms) =>
-        terms <= TermsAtPeaceMax && (Take(Excuse.SlowDisk, DisksMayHang(plan)) || Take(Excuse.SlowLink, LinksMaySeemCut(plan)));
+        terms <= TermsAtPeaceMax && (Take(Exemption.SlowDisk, DisksMayHang(plan)) || Take(Exemption.SlowLink, LinksMaySeemCut(plan)));
 
     /// <summary>
     /// Returns true if a leader may count voters toward an entry that they have lost. It may count each such voter until it has been notified of that voter's
@@ -43,21 +43,21 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
     /// <param name="leader">The leader that committed the entry.</param>
     /// <param name="entry">The committed entry.</param>
     /// <param name="isQuorum">Returns whether the voters that satisfy a predicate form a quorum.</param>
-    public bool ExcusesQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Excuse.LossNotHeardOf, isQuorum(voter =>
+    public bool ExcusesQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Exemption.LossNotHeardOf, isQuorum(voter =>
         world.Checker.DiskOf((int)voter.Id.Value - 1) is var disk
         && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenTold(leader, voter.Id)))));
 
     /// <summary>
     /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
     /// </summary>
-    public bool ExcusesClaim(PastDamage harm) => Take(Excuse.TornLikeDamage, harm.HasFlag(PastDamage.Doubt));
+    public bool ExcusesClaim(PastDamage harm) => Take(Exemption.TornLikeDamage, harm.HasFlag(PastDamage.Doubt));
 
     /// <summary>
     /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the
     /// membership, even those of a node that runs on another cluster's directory.
     /// </summary>
     public bool ExcusesBlame(MembershipEvent told) => Take(
-        Excuse.BlamedByOtherCluster,
+        Exemption.BlamedByOtherCluster,
         told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
 
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
     /// power loss may bring back another. They are removed by the next snapshot, not at startup.
     /// </summary>
     public bool ExcusesSnapshots(SimulatedNode node, int surplus) =>
-        Take(Excuse.SnapshotsLeftOver, node.Life > 1 && node.LifeOfLastSave != node.Life && surplus <= SurplusSnapshotsMax);
+        Take(Exemption.SnapshotsLeftOver, node.Life > 1 && node.LifeOfLastSave != node.Life && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
     /// Returns true if the disks of this plan can be so slow, without any fault, that a leader considers its disk hung and transfers leadership. A job may have

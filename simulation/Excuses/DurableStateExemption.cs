@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Excuses;
 /// <summary>
 /// Recognizes the two unrecoverable situations that a cluster risks by keeping a state machine in its own files, which no checkpoint contains.
 /// </summary>
-internal static class DurableStateExcuse
+internal static class DurableStateExemption
 {
     /// <param name="world">The cluster at the end of its run. This method may run it a little longer.</param>
     /// <param name="plan">The plan of the run.</param>

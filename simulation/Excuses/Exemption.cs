@@ -1,7 +1,7 @@
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>The exemptions under which a failed check does not fail the run. simulation/README.md gives the bound of each one. Never renumber them.</summary>
-internal enum Excuse : byte
+internal enum Exemption : byte
 {
     /// <summary>A power loss or corruption has removed committed entries from every voter's log, and the loss has been accepted.</summary>
     CommittedEntriesLost = 1,

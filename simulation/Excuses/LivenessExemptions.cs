@@ -9,7 +9,7 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>Finds the reasons why a cluster cannot make progress by design. It is consulted once, when a run has ended with a LIVE failure.</summary>
-internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
+internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>
     /// Whether the nodes that can start are too few for a quorum. The oracle has confirmed each failed startup. Forming a new cluster requires all nodes, with
@@ -68,14 +68,14 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
     /// <param name="failure">The message of the liveness failure.</param>
     /// <returns>A description of the exemption, or null if none applies.</returns>
     public string? Take(string failure) =>
-        world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
+        world.Excuses.Take(Exemption.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
-        : world.Excuses.Take(Excuse.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
+        : world.Excuses.Take(Exemption.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
             ? "the nodes that stored the last entries that a witness has seen are gone"
-        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
+        : world.Excuses.Take(Exemption.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
             ? "voters have lost their data directories, and the other nodes cannot elect a leader"
-        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
-        : world.Excuses.Take(Excuse.DurableStateLost, DurableStateExcuse.Applies(world, plan, failure))
+        : world.Excuses.Take(Exemption.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
+        : world.Excuses.Take(Exemption.DurableStateLost, DurableStateExemption.Applies(world, plan, failure))
             ? "no node that is left can provide the state of a durable state machine"
         : null;
 
