@@ -67,7 +67,7 @@ internal sealed class SweepTotals
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
-            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
+            || (OnlyHardships && RunPlan.Draw(seed).Hardship == LastingFault.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
             || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty)
             || (OnlyDurableMachines && !RunPlan.Draw(seed).Application.HasDurableMachine))
         {

@@ -20,7 +20,7 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
     private long _indexOwed;
     private bool _hasWritten;
 
-    public bool IsQuorumHealthy => (plan.Hardship & (Hardship.FullDisks | Hardship.MissingPages)) == 0
+    public bool IsQuorumHealthy => (plan.Hardship & (LastingFault.FullDisks | LastingFault.MissingPages)) == 0
         && world.Members.IsQuorum(voter => IsHealthy(world.Nodes[(int)voter.Value - 1]));
 
     /// <summary>Checks progress. Call it after each write.</summary>

@@ -97,7 +97,7 @@ public sealed record RunPlan
     internal ApplicationPlan Application { get; init; }
 
     /// <summary>The run's lasting faults, which replace the phases in which everything heals. A run with a lasting fault needs a client.</summary>
-    internal Hardship Hardship { get; init; }
+    internal LastingFault Hardship { get; init; }
 
     /// <summary>The number of ordinary faults that are injected during the <see cref="Hardship"/>.</summary>
     internal int HardshipFaults { get; init; }

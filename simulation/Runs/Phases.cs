@@ -32,8 +32,8 @@ internal static class Phases
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
         world.Settle();
-        if (plan.Hardship == Hardship.SlowCommands) return new SlowdownRun(world, plan).Run();
-        if (plan.Hardship != Hardship.None && plan.Workload.ClientCount > 0) return new HardshipRun(world, plan).Run();
+        if (plan.Hardship == LastingFault.SlowCommands) return new SlowdownRun(world, plan).Run();
+        if (plan.Hardship != LastingFault.None && plan.Workload.ClientCount > 0) return new LastingFaultRun(world, plan).Run();
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 

@@ -85,7 +85,7 @@ internal sealed partial class SimulatedWorld
         Accounts = new ReplicationProgressChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
-        HardshipFaults = new HardshipFaults(this, plan);
+        HardshipFaults = new BackgroundFaults(this, plan);
         Floods = new FloodChecker(this, plan);
         Rounds = new RoundChecker(plan.NodeCount);
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
@@ -134,7 +134,7 @@ internal sealed partial class SimulatedWorld
 
     public LimitsChecker Limits { get; }
 
-    public HardshipFaults HardshipFaults { get; }
+    public BackgroundFaults HardshipFaults { get; }
 
     public FloodChecker Floods { get; }
 

@@ -10,7 +10,7 @@ using DEngine.Simulation.Plans.Regimes;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Generates the plans that have a <see cref="Hardship"/>. They use the timeouts of a real node. Their stores are small, so disks and links are proportionally
+/// Generates the plans that have a <see cref="LastingFault"/>. They use the timeouts of a real node. Their stores are small, so disks and links are proportionally
 /// slower than real ones.
 /// </summary>
 internal static class HardshipDraw
@@ -47,26 +47,26 @@ internal static class HardshipDraw
     {
         0 => WithSlowReads(plan, ref random),
         1 => WithSmallDisks(plan, ref random),
-        2 => plan with { Hardship = Hardship.MissingPages },
+        2 => plan with { Hardship = LastingFault.MissingPages },
         3 => WithThinLinks(plan, ref random),
-        4 => plan with { Hardship = Hardship.FailingReads },
+        4 => plan with { Hardship = LastingFault.FailingReads },
         5 => WithSavesDuringTransfer(WithThinLinks(plan, ref random), ref random),
         6 => WithSmallerDisk(plan, ref random),
-        _ => plan with { Hardship = Hardship.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
+        _ => plan with { Hardship = LastingFault.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
     };
 
     private static RunPlan DrawPair(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         RunPlan plan = WithKind(DrawCluster(seed, ref random), (seed - FirstPairSeed) / Spacing % PairKinds, ref random);
-        Hardship[] partners = PartnersOf(plan.Hardship);
-        Hardship both = plan.Hardship | partners[random.Next(partners.Length)];
+        LastingFault[] partners = PartnersOf(plan.Hardship);
+        LastingFault both = plan.Hardship | partners[random.Next(partners.Length)];
 
         // A member that is down, empty or without its snapshot does not vote, and the others must still be a quorum.
-        Hardship notVoting = Hardship.MemberDown | Hardship.LostDisk | Hardship.SmallerDisk | Hardship.MissingPages
-            | (plan.Pages.PageBytes == 0 ? Hardship.CorruptedState : Hardship.None);
+        LastingFault notVoting = LastingFault.MemberDown | LastingFault.LostDisk | LastingFault.SmallerDisk | LastingFault.MissingPages
+            | (plan.Pages.PageBytes == 0 ? LastingFault.CorruptedState : LastingFault.None);
         int nodes = (both & ~notVoting) == 0 ? 5 : Math.Max(3, plan.NodeCount);
-        bool scrubs = both.HasFlag(Hardship.CorruptedState) && random.Chance(0.8);
+        bool scrubs = both.HasFlag(LastingFault.CorruptedState) && random.Chance(0.8);
         return plan with
         {
             Hardship = both,
@@ -78,12 +78,12 @@ internal static class HardshipDraw
     }
 
     /// <summary>The faults that may accompany a fault. Missing pages are not combined with corruption, which could destroy the only copy of a value.</summary>
-    private static Hardship[] PartnersOf(Hardship first) => first switch
+    private static LastingFault[] PartnersOf(LastingFault first) => first switch
     {
-        Hardship.MissingPages => [Hardship.MemberDown],
-        Hardship.CorruptedState => [Hardship.MemberDown],
-        Hardship.FullDisks or Hardship.FailingReads => [Hardship.MemberDown, Hardship.CorruptedState, Hardship.LostDisk],
-        _ => [Hardship.MemberDown, Hardship.CorruptedState],
+        LastingFault.MissingPages => [LastingFault.MemberDown],
+        LastingFault.CorruptedState => [LastingFault.MemberDown],
+        LastingFault.FullDisks or LastingFault.FailingReads => [LastingFault.MemberDown, LastingFault.CorruptedState, LastingFault.LostDisk],
+        _ => [LastingFault.MemberDown, LastingFault.CorruptedState],
     };
 
     private static RunPlan DrawCluster(ulong seed, ref DeterministicRandom random)
@@ -138,7 +138,7 @@ internal static class HardshipDraw
         TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).Promise.CommandTime;
         return plan with
         {
-            Hardship = Hardship.SlowCommands,
+            Hardship = LastingFault.SlowCommands,
             NodeCount = 3,
             Aftermath = new Aftermath[3],
             Pages = default,
@@ -166,7 +166,7 @@ internal static class HardshipDraw
     /// <summary>Adds a lost disk, and slows reads so that reading all the values takes several election timeouts.</summary>
     private static RunPlan WithSlowReads(RunPlan plan, ref DeterministicRandom random) => plan with
     {
-        Hardship = Hardship.LostDisk,
+        Hardship = LastingFault.LostDisk,
         Disk = plan.Disk with { ReadLatency = TimeSpan.FromMilliseconds(random.Between(20, 60)) },
         Workload = plan.Workload with { KeyCount = (int)random.Between(200, 300) },
         Pages = plan.Pages with { PageBytes = 512 },
@@ -180,7 +180,7 @@ internal static class HardshipDraw
         int width = (int)random.Between(2000, 4000), chunk = width * (int)random.Between(1, 8) / 2;
         return plan with
         {
-            Hardship = Hardship.LostDisk,
+            Hardship = LastingFault.LostDisk,
             Network = plan.Network with { BytesPerSecond = width },
             Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ChunkBytes = chunk, WindowBytes = 4 * chunk } },
             Workload = plan.Workload with { ValueLengthMax = 1000 },
@@ -202,7 +202,7 @@ internal static class HardshipDraw
     /// </summary>
     private static RunPlan WithSmallerDisk(RunPlan plan, ref DeterministicRandom random) => WithMargins(plan) with
     {
-        Hardship = Hardship.SmallerDisk,
+        Hardship = LastingFault.SmallerDisk,
         Pages = random.Chance(0.3) ? default : plan.Pages,
         Workload = plan.Workload with { ValueLengthMax = (int)random.Between(2000, 4000) },
         Node = plan.Node with { Snapshots = WithMargins(plan).Node.Snapshots with { EntriesMax = 10_000, RetainedEntries = 0 } },
@@ -214,7 +214,7 @@ internal static class HardshipDraw
         plan = WithMargins(plan);
         return plan with
         {
-            Hardship = Hardship.FullDisks,
+            Hardship = LastingFault.FullDisks,
             NodeCount = nodes,
             Aftermath = new Aftermath[nodes],
             Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10 },

@@ -36,9 +36,9 @@ internal static class Swarm
         plan = PartsDraw.Draw(CorruptionGenerator.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = PreferenceDraw.Draw(LostVolumeDraw.Draw(plan));
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopDraw.Draw(plan), scale))));
-        plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
+        plan = ClientFaultProfiles.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        plan = ProfileDraw.Prepare(LossRegimes.Draw(CombinedRegimes.Draw(plan)));
+        plan = ProfileDraw.Prepare(LossFaultProfiles.Draw(CombinedFaultProfiles.Draw(plan)));
         plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(plan)))));
         return ViewsDraw.Draw(ServiceDraw.Draw(plan));
     }
@@ -46,13 +46,13 @@ internal static class Swarm
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>
         random.Next(20) switch
         {
-            < 4 => LeadershipRegimes.ContestTerms(plan, scale, ref random),
-            < 7 => LeadershipRegimes.SplitLeaders(plan, scale, ref random),
-            < 9 => LeadershipRegimes.MovingLeaders(plan, ref random),
-            < 12 => LeadershipRegimes.LeasesAtTheEdge(plan, ref random),
-            < 13 => LoadRegimes.Overload(plan, scale, ref random),
-            < 16 => LoadRegimes.FrequentRestarts(plan, scale, ref random),
-            16 => LoadRegimes.Lockstep(plan, scale, ref random),
+            < 4 => LeadershipFaultProfiles.ContestTerms(plan, scale, ref random),
+            < 7 => LeadershipFaultProfiles.SplitLeaders(plan, scale, ref random),
+            < 9 => LeadershipFaultProfiles.MovingLeaders(plan, ref random),
+            < 12 => LeadershipFaultProfiles.LeasesAtTheEdge(plan, ref random),
+            < 13 => LoadFaultProfiles.Overload(plan, scale, ref random),
+            < 16 => LoadFaultProfiles.FrequentRestarts(plan, scale, ref random),
+            16 => LoadFaultProfiles.Lockstep(plan, scale, ref random),
             17 => CorruptionFaultProfiles.LeaveGaps(plan, scale, ref random),
             _ => plan,
         };

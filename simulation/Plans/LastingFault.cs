@@ -2,10 +2,10 @@ namespace DEngine.Simulation.Plans;
 
 /// <summary>
 /// The lasting faults of a run, which begin when its other faults end. A run has at most two, and <see cref="SlowCommands"/> only by itself.
-/// See <see cref="Hardships.HardshipRun"/>.
+/// See <see cref="Hardships.LastingFaultRun"/>.
 /// </summary>
 [Flags]
-internal enum Hardship : byte
+internal enum LastingFault : byte
 {
     /// <summary>The run has no lasting fault. As in most runs, a quorum is healed at the end.</summary>
     None = 0,

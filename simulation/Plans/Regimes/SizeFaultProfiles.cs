@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Regimes;
 
 /// <summary>Fault profiles that reach thresholds, by using many keys, many entries, long values or small thresholds.</summary>
-internal static class SizeRegimes
+internal static class SizeFaultProfiles
 {
     public static RunPlan Draw(RunPlan plan, ref DeterministicRandom random)
     {

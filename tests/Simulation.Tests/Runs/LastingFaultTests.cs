@@ -10,7 +10,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Runs;
 
 [Trait("Size", "Medium")]
-public sealed class HardshipTests
+public sealed class LastingFaultTests
 {
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
 
@@ -26,7 +26,7 @@ public sealed class HardshipTests
     public void An_operator_who_follows_the_advice_gets_the_cluster_back(ulong seed)
     {
         RunPlan plan = RunPlan.Draw(seed);
-        Assert.NotEqual(Hardship.None, plan.Hardship);
+        Assert.NotEqual(LastingFault.None, plan.Hardship);
         Assert.Equal("passed", Simulator.Run(plan).Describe());
     }
 
@@ -47,7 +47,7 @@ public sealed class HardshipTests
     [Fact]
     public void A_drawn_hardship_can_be_written_as_a_scenario_and_replayed()
     {
-        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Hardship == Hardship.MissingPages);
+        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Hardship == LastingFault.MissingPages);
         var recording = new RunScript();
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);

@@ -11,11 +11,11 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Hardships;
 
 /// <summary>
-/// The final phase of a run with one or two lasting faults (<see cref="Hardship"/>). The store is filled, the faults are injected, and disks and links stay as
+/// The final phase of a run with one or two lasting faults (<see cref="LastingFault"/>). The store is filled, the faults are injected, and disks and links stay as
 /// small and slow as they are. With only the steps that the nodes recommend, the cluster must serve requests again, at a reasonable cost and with every
 /// acknowledged value.
 /// </summary>
-internal sealed class HardshipRun
+internal sealed class LastingFaultRun
 {
     /// <summary>
     /// The number of consecutive failed puts that ends the filling of the store. A disk that is short of space only until the next checkpoint rejects fewer
@@ -36,7 +36,7 @@ internal sealed class HardshipRun
     private DeterministicRandom _random;
     private bool _isDownDue;
 
-    public HardshipRun(SimulatedWorld world, RunPlan plan)
+    public LastingFaultRun(SimulatedWorld world, RunPlan plan)
     {
         (_world, _plan) = (world, plan);
         _values = new AcknowledgedValues(world, plan);
@@ -59,11 +59,11 @@ internal sealed class HardshipRun
         _world.RunUntil(_world.Queue.Now + Patience, IsWhole);
 
         // A member that goes down early falls behind the leader's log. One that goes down late may interrupt a transfer or a repair.
-        _isDownDue = Has(Hardship.MemberDown);
+        _isDownDue = Has(LastingFault.MemberDown);
         if (_isDownDue && _random.Chance(0.6)) TakeMemberDown();
         Fill();
         (long term, int filled) = (_world.HighestTerm(), _values.Count);
-        SimulatedNode? follower = Has(Hardship.LostDisk | Hardship.SmallerDisk) ? _members.SelectFollower() : null;
+        SimulatedNode? follower = Has(LastingFault.LostDisk | LastingFault.SmallerDisk) ? _members.SelectFollower() : null;
         long received = follower?.BulkBytesReceived ?? 0;
         _world.HardshipFaults.ScheduleNext();
         Strike(follower);
@@ -73,7 +73,7 @@ internal sealed class HardshipRun
         if (BitOperations.PopCount((uint)_plan.Hardship) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
 
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
-        bool serves = ServesAgain(progress, putsOwed: Has(Hardship.FullDisks) ? Math.Max(1, filled / 8) : 1);
+        bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
         if (_members.Down is { } down)
@@ -84,7 +84,7 @@ internal sealed class HardshipRun
         }
 
         if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
-        if (_plan is { Hardship: Hardship.LostDisk, HardshipFaults: 0 }
+        if (_plan is { Hardship: LastingFault.LostDisk, HardshipFaults: 0 }
             && FindWaste(_world.HighestTerm() - term, follower!.BulkBytesReceived - received) is { } waste)
         {
             return Ending.StuckIf($"PRICE {waste} to replace {follower.Id}");
@@ -95,12 +95,12 @@ internal sealed class HardshipRun
         return _world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, Phases.DescribeLoss(_world)) : Ending.Passed;
     }
 
-    private bool Has(Hardship anyOf) => (_plan.Hardship & anyOf) != 0;
+    private bool Has(LastingFault anyOf) => (_plan.Hardship & anyOf) != 0;
 
     private void Fill()
     {
         // A leader with a larger disk can learn only from its followers that the cluster is full.
-        if (Has(Hardship.FullDisks) && _plan is { NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
+        if (Has(LastingFault.FullDisks) && _plan is { NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
             _world.Nodes[_world.LeaderOr(0)].Disk.CapacityBytes *= 2;
         for (int failures = 0; _values.Count < _plan.Workload.KeyCount && failures < FailuresInARowMax;)
         {
@@ -113,11 +113,11 @@ internal sealed class HardshipRun
 
     private void Strike(SimulatedNode? follower)
     {
-        if (Has(Hardship.LostDisk)) _world.Empty(follower!);
-        if (Has(Hardship.SmallerDisk)) ShrinkDisk(follower!);
-        if (Has(Hardship.CorruptedState)) _members.CorruptOne();
-        if (Has(Hardship.MissingPages)) MovePagesAway();
-        if (Has(Hardship.FailingReads)) FailReads();
+        if (Has(LastingFault.LostDisk)) _world.Empty(follower!);
+        if (Has(LastingFault.SmallerDisk)) ShrinkDisk(follower!);
+        if (Has(LastingFault.CorruptedState)) _members.CorruptOne();
+        if (Has(LastingFault.MissingPages)) MovePagesAway();
+        if (Has(LastingFault.FailingReads)) FailReads();
         Wait(Timeout);
     }
 

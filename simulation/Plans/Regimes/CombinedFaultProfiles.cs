@@ -8,14 +8,14 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// Fault profiles that are added to a plan regardless of what else it contains. No combination is excluded here, because the nemesis checks before each loss
 /// whether the cluster can survive it.
 /// </summary>
-internal static class CombinedRegimes
+internal static class CombinedFaultProfiles
 {
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Combination);
         if (random.Chance(0.15)) plan = plan with { Faults = plan.Faults.With(Moment.ReadIndex, 0.1 * random.NextDouble()) };
         bool hasRoom = plan.Disk.CapacityBytes == long.MaxValue;
-        if (hasRoom) plan = SizeRegimes.Draw(plan, ref random);
+        if (hasRoom) plan = SizeFaultProfiles.Draw(plan, ref random);
         if (plan.Faults.SparesProcesses) return plan;
         if (hasRoom && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
         if (plan.NodeCount < 3) return plan;

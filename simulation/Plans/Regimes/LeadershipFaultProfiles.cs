@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Plans.Regimes;
 
 /// <summary>Fault profiles that focus on leadership. They are combinations that random selection would almost never produce.</summary>
-internal static class LeadershipRegimes
+internal static class LeadershipFaultProfiles
 {
     /// <summary>
     /// Makes leaders barely outlive their election, and repairs logs one entry at a time, so that entries of several terms compete for the same index (paper,

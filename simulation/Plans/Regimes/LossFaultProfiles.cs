@@ -4,7 +4,7 @@ using DEngine.Simulation.Plans.Drawing;
 namespace DEngine.Simulation.Plans.Regimes;
 
 /// <summary>Fault profiles in which an operator does not wait for a node that is down (Y6, Y7).</summary>
-internal static class LossRegimes
+internal static class LossFaultProfiles
 {
     /// <summary>The fraction of the memory-first runs with three or more nodes that use this fault profile.</summary>
     private const double Share = 0.3;

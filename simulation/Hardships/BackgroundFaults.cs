@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Hardships;
 /// <summary>
 /// Injects ordinary faults while a lasting fault is in effect. Like the lasting fault, they are derived from the plan alone, so a scenario does not list them.
 /// </summary>
-internal sealed class HardshipFaults(SimulatedWorld world, RunPlan plan)
+internal sealed class BackgroundFaults(SimulatedWorld world, RunPlan plan)
 {
     private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Hardship, 3);
     private int _left = plan.HardshipFaults;

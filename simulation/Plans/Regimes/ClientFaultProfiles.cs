@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// Selects the runs in which clients restart, and those in which faults are injected when a client restarts or gives up. Together they are about a fifth of all
 /// runs.
 /// </summary>
-internal static class ClientRegimes
+internal static class ClientFaultProfiles
 {
     public static RunPlan Draw(RunPlan plan)
     {

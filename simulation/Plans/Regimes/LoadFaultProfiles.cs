@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Plans.Regimes;
 
 /// <summary>Fault profiles that stress the nodes with overload, short-lived processes, and timing in which everything happens simultaneously.</summary>
-internal static class LoadRegimes
+internal static class LoadFaultProfiles
 {
     /// <summary>
     /// Sets up many impatient clients, mostly at followers, and very small queues. Requests that are forwarded to the leader are rejected, duplicated and
