@@ -122,5 +122,5 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
         }
     }
 
-    private DeterministicRandom NextStream() => new Draws(plan.Seed).Of(Concern.Restore, ++_clusters);
+    private DeterministicRandom NextStream() => new RandomStreams(plan.Seed).Of(Concern.Restore, ++_clusters);
 }

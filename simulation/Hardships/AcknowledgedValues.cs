@@ -37,7 +37,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     public bool Put()
     {
         long number = ++_number;
-        int length = (int)new Draws(plan.Seed).Of(Concern.Hardship, 1, number).Between(plan.Workload.ValueLengthMax / 2, plan.Workload.ValueLengthMax);
+        int length = (int)new RandomStreams(plan.Seed).Of(Concern.Hardship, 1, number).Between(plan.Workload.ValueLengthMax / 2, plan.Workload.ValueLengthMax);
         var put = new OperationStep(0, number, ClientFunction.Write, $"kept/{number}") { Value = $"{number}".PadRight(length, '.') };
         ClientOperation done = Carry(put);
         WasRejectedForSpace = done.Answer == OperationOutcome.StorageFull;

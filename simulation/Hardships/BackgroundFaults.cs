@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Hardships;
 /// </summary>
 internal sealed class BackgroundFaults(SimulatedWorld world, RunPlan plan)
 {
-    private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Hardship, 3);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 3);
     private int _left = plan.HardshipFaults;
     private TimeSpan _lastEndsAt;
 

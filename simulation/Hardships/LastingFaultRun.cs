@@ -42,7 +42,7 @@ internal sealed class LastingFaultRun
         _values = new AcknowledgedValues(world, plan);
         _operator = new AdvisedOperator(world, plan, _values);
         _members = new MemberFaults(world, plan);
-        _random = new Draws(plan.Seed).Of(Concern.Hardship, 2);
+        _random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 2);
     }
 
     private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMax;

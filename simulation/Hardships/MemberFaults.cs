@@ -15,7 +15,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
     private const int CorruptedBytes = 16;
 
     private readonly HashSet<SimulatedNode> _affected = [];
-    private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Hardship, 5);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 5);
 
     /// <summary>The member that is being kept down, if any.</summary>
     public SimulatedNode? Down { get; private set; }

@@ -49,7 +49,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         foreach (SimulatedClient client in world.Clients) client.SetGoal(0);
         if (world.Machine is null) return Ending.StuckIf("SLOW the run needs the setting \"own-machine yes\"");
         if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest before the commands: {Phases.Describe(world)}");
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Hardship, 6);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 6);
         SimulatedNode[] all = [.. world.Nodes.ToArray().Where(world.TakesPart)];
         SimulatedNode[] first = _traffic.Senders == Senders.All ? all : [all[random.Next(all.Length)]];
         _term = world.HighestTerm();

@@ -10,26 +10,26 @@ namespace DEngine.Simulation.Nemesis;
 /// <summary>Generates random faults according to the seed's plan.</summary>
 internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesis
 {
-    private readonly Draws _draws = new(plan.Seed);
-    private readonly StepDraw _steps = new(plan, world);
-    private readonly ReaderDraw _readers = new(plan, world);
+    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly FaultStepGenerator _steps = new(plan, world);
+    private readonly ReaderGenerator _readers = new(plan, world);
     private readonly List<Moment> _struck = [];
     private readonly long[,] _moments = new long[Enum.GetValues<Moment>().Length, plan.NodeCount];
     private long _faults;
     private long _fullStops;
 
-    public BackupDraw Backups { get; } = new(plan, world);
+    public BackupGenerator Backups { get; } = new(plan, world);
 
-    public ClientRestartDraw ClientRestarts { get; } = new(plan, world);
+    public ClientRestartGenerator ClientRestarts { get; } = new(plan, world);
 
-    public UpdateDraw Updates { get; } = new(plan, world);
+    public UpdateGenerator Updates { get; } = new(plan, world);
 
     private bool IsSpared => plan.Faults.SparesForming && world.Checker.CommittedMembership is null;
 
     public FrameFate FateOf(in FrameName frame)
     {
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
-        FrameFate fate = FateDraw.Draw(plan.Network, frame.Kind, ref random);
+        FrameFate fate = FrameFateGenerator.Draw(plan.Network, frame.Kind, ref random);
 
         // Clients and nodes communicate over intact connections, on which nothing is duplicated or corrupted.
         return frame.Kind is null && fate.Kind != FateKind.Lost ? FrameFate.Arrives : fate;
@@ -100,7 +100,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
             // At most one node hears from the new leader, so that the others do not correct what it believes about them.
             int bridge = (int)random.Next(plan.NodeCount);
             if (random.Chance(0.7)) world.Perform(new CutStep(Shapes.OutgoingLinks(plan.NodeCount, node, bridge), DrawDuration(ref random)));
-            world.Perform(StepDraw.DrawPast(node, MessageKind.AppendAccepted, ref random));
+            world.Perform(FaultStepGenerator.DrawPast(node, MessageKind.AppendAccepted, ref random));
             return;
         }
 

@@ -12,13 +12,13 @@ internal static class BitFlipPlan
     /// <param name="seed">The seed of the run.</param>
     public static RunPlan Create(ulong seed)
     {
-        DeterministicRandom random = new Draws(seed).Of(Concern.BitFlip);
+        DeterministicRandom random = new RandomStreams(seed).Of(Concern.BitFlip);
         RunPlan plain = PlainPlan.Create();
         RunPlan plan = plain with
         {
             Seed = seed,
             SafetyPhase = TimeSpan.FromMilliseconds(1800),
-            Node = plain.Node with { Snapshots = SnapshotDraw.Draw(seed, plain.Node.Raft.ElectionTimeoutMin) },
+            Node = plain.Node with { Snapshots = SnapshotGenerator.Draw(seed, plain.Node.Raft.ElectionTimeoutMin) },
             Workload = new WorkloadPlan
             {
                 ClientCount = 4,
@@ -35,6 +35,6 @@ internal static class BitFlipPlan
             Disk = plain.Disk with { SegmentBytes = 1 << (int)random.Between(12, 16) },
             Faults = plain.Faults with { Interval = TimeSpan.MaxValue / 4 },
         };
-        return plan with { Disk = PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale: 10).Disk };
+        return plan with { Disk = PersistenceGenerator.Draw(ScrubGenerator.Draw(plan), scale: 10).Disk };
     }
 }

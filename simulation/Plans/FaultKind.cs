@@ -76,33 +76,33 @@ public enum FaultKind : byte
     /// <summary>An operator transfers leadership.</summary>
     Transfer,
 
-    /// <summary>A command has a different effect on one node than on the others. This kind is selected separately; see <see cref="WrongEffectDraw"/>.</summary>
+    /// <summary>A command has a different effect on one node than on the others. This kind is selected separately; see <see cref="WrongEffectGenerator"/>.</summary>
     WrongEffect,
 
-    /// <summary>An operator changes the membership. This kind is selected separately; see <see cref="MembershipDraw"/>.</summary>
+    /// <summary>An operator changes the membership. This kind is selected separately; see <see cref="MembershipGenerator"/>.</summary>
     Membership,
 
     /// <summary>
-    /// A disk is replaced by an empty one, on at most a minority of the nodes at a time. This kind is selected separately; see <see cref="MembershipDraw"/>.
+    /// A disk is replaced by an empty one, on at most a minority of the nodes at a time. This kind is selected separately; see <see cref="MembershipGenerator"/>.
     /// </summary>
     Wipe,
 
-    /// <summary>A process shuts down gracefully. This kind is selected separately; see <see cref="StopDraw"/>.</summary>
+    /// <summary>A process shuts down gracefully. This kind is selected separately; see <see cref="StopGenerator"/>.</summary>
     Stop,
 
     /// <summary>
     /// Part of a data directory is lost, truncated or overwritten with garbage while the process is down. This kind is selected separately; see
-    /// <see cref="PartsDraw"/>.
+    /// <see cref="PartsGenerator"/>.
     /// </summary>
     PartLoss,
 
     /// <summary>
     /// A data directory is replaced by a stale copy, by another node's directory, or by one from another cluster. This kind is selected separately; see
-    /// <see cref="DirectoriesDraw"/>.
+    /// <see cref="DirectoriesGenerator"/>.
     /// </summary>
     Directory,
 
-    /// <summary>A faulty node sends a message that no correct node would send. This kind is selected separately; see <see cref="ForgeDraw"/>.</summary>
+    /// <summary>A faulty node sends a message that no correct node would send. This kind is selected separately; see <see cref="ForgeGenerator"/>.</summary>
     Forge,
 
     /// <summary>A region of a data directory, chosen by its purpose, is corrupted, or a read fails.</summary>

@@ -35,7 +35,7 @@ public enum Moment : byte
     /// <summary>A process has started and read its log.</summary>
     Start,
 
-    /// <summary>A node has become the leader of a new term. This moment is selected separately; see <see cref="MembershipDraw"/>.</summary>
+    /// <summary>A node has become the leader of a new term. This moment is selected separately; see <see cref="MembershipGenerator"/>.</summary>
     Elected,
 
     /// <summary>
@@ -48,7 +48,7 @@ public enum Moment : byte
 
     /// <summary>
     /// A node that was missing entries which it may have acknowledged has recovered them, or their loss was accepted. This moment is selected separately; see
-    /// <see cref="EchoDraw"/>.
+    /// <see cref="EchoGenerator"/>.
     /// </summary>
     Recovered,
 
@@ -74,7 +74,7 @@ public enum Moment : byte
     Received,
 
     /// <summary>
-    /// A node's own snapshot covers entries that its log has not written yet. This moment is selected separately; see <see cref="OutrunDraw"/>.
+    /// A node's own snapshot covers entries that its log has not written yet. This moment is selected separately; see <see cref="OutrunGenerator"/>.
     /// </summary>
     Outrun,
 
@@ -87,7 +87,7 @@ public enum Moment : byte
     ClientRestarts,
 
     /// <summary>
-    /// A save has moved live values to a new page that no checkpoint refers to yet. This moment is selected separately; see <see cref="ProfileDraw"/>.
+    /// A save has moved live values to a new page that no checkpoint refers to yet. This moment is selected separately; see <see cref="ProfileGenerator"/>.
     /// </summary>
     Cleaning,
 

@@ -26,7 +26,7 @@ public sealed record NativeClientPlan
 
     internal static RunPlan Draw(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.NativeClients);
         if (random.Chance(0.35)) return plan;
         var native = new NativeClientPlan
         {
@@ -41,14 +41,14 @@ public sealed record NativeClientPlan
     /// <summary>Returns whether a client is a native client, and whether it shares the connection of the previous one.</summary>
     internal (bool IsNative, bool Joins) Of(ulong seed, int client)
     {
-        DeterministicRandom random = new Draws(seed).Of(Concern.NativeClients, client + 1);
+        DeterministicRandom random = new RandomStreams(seed).Of(Concern.NativeClients, client + 1);
         return (random.Chance(Share), random.Chance(Shared));
     }
 
     /// <summary>Generates the timeouts and limits of the native clients' routers, in widely varying proportions to the cluster's own timeouts.</summary>
     internal static ClientRouterOptions RouterOf(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients, 0, 1);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.NativeClients, 0, 1);
         TimeSpan retry = plan.Node.OwnSession.RetryInterval;
         RaftOptions raft = plan.Node.Raft;
         return new ClientRouterOptions

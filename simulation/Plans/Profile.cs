@@ -38,7 +38,7 @@ internal readonly record struct Profile
     /// </summary>
     public static Profile Draw(ulong seed)
     {
-        DeterministicRandom random = new Draws(seed).Of(Concern.Profile);
+        DeterministicRandom random = new RandomStreams(seed).Of(Concern.Profile);
         int bits = 0;
         for (long count = random.Chance(Share) ? random.Between(2, 4) : 0; int.PopCount(bits) < count;) bits |= 1 << (int)Choices[random.Next(Choices.Length)];
         if (bits != 0 && random.Chance(LostVolumesShare)) bits |= 1 << (int)Feature.LostVolumes;

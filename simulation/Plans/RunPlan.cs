@@ -133,7 +133,7 @@ public sealed record RunPlan
 
     /// <summary>Generates the plan for a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
-        HardshipDraw.Draw(seed)
-        ?? ApplicationDraw.DrawHost(BatchDraw.Draw(
-            DurabilityDraw.Draw(ApplicationDraw.Draw(ProfileDraw.Aim(ProfileDraw.Stress(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
+        LastingFaultGenerator.Draw(seed)
+        ?? ApplicationGenerator.DrawHost(BatchGenerator.Draw(
+            DurabilityGenerator.Draw(ApplicationGenerator.Draw(ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
 }

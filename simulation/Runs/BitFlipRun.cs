@@ -28,7 +28,7 @@ public static class BitFlipRun
 
         Ending Carry()
         {
-            DeterministicRandom random = new Draws(seed).Of(Concern.BitFlip, subject: 1);
+            DeterministicRandom random = new RandomStreams(seed).Of(Concern.BitFlip, subject: 1);
             world.Begin();
             world.RunUntil(TimeSpan.FromMilliseconds(random.Between(300, 1200)));
             SimulatedNode node = world.Nodes[(int)random.Next(world.Nodes.Length)];

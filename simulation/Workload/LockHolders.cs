@@ -30,7 +30,7 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
     {
         for (int i = 0; i < plan.Workload.LockHolders && plan.Workload.ClientCount > 0; i++)
         {
-            DeterministicRandom random = new Draws(plan.Seed).Of(Concern.LockHolder, i, 1);
+            DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.LockHolder, i, 1);
             TimeSpan timeToLive = TimeToLiveOf(plan.Node.Raft.ElectionTimeoutMax * (1 + (5 * random.NextDouble())));
             long first = random.Next(plan.NodeCount);
             int[] nodes = [.. Enumerable.Range((int)first, plan.NodeCount).Select(node => node % plan.NodeCount)];
@@ -40,7 +40,7 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
 
     public LockHolder Start(HolderPlan holder)
     {
-        _holders.Add(new LockHolder(world, holder, _holders.Count, new Draws(plan.Seed).Of(Concern.LockHolder, _holders.Count)));
+        _holders.Add(new LockHolder(world, holder, _holders.Count, new RandomStreams(plan.Seed).Of(Concern.LockHolder, _holders.Count)));
         _holders[^1].OnWake();
         return _holders[^1];
     }
@@ -55,5 +55,5 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
 
     public void Stop() => _holders.ForEach(holder => holder.Stop());
 
-    private bool RejectsWatches(SimulatedNode node) => new Draws(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.Life).Chance(plan.Workload.RejectedWatches);
+    private bool RejectsWatches(SimulatedNode node) => new RandomStreams(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.Life).Chance(plan.Workload.RejectedWatches);
 }

@@ -40,7 +40,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     {
         _world = world;
         _index = index;
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients, index + 1, 1);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.NativeClients, index + 1, 1);
 
         // If nodes have addresses, a client is given only the first one.
         int endpoints = plan.HasAddresses ? 1 : plan.NodeCount + plan.Workload.Native.DeadEndpoints;

@@ -42,18 +42,18 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     /// <summary>Records that an operation begins. Returns its command, which is empty for a read-only operation.</summary>
     public byte[] Begin(ClientOperation operation, TimeSpan now)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StoreRequest, -1 - client, operation.Step.Number);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.StoreRequest, -1 - client, operation.Step.Number);
         if (operation.Function == ClientFunction.Add && operation.Step.TimeSkip > TimeSpan.Zero) world.Machine?.Clock.Skip(operation.Step.TimeSkip);
         byte[] command = operation.Step.Store switch
         {
             StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None when IsForMachine(operation.Step) => BeginProposal(operation),
             StoreAction.None => Note(operation, now),
-            StoreAction.Access => AccessDraw.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
-            StoreAction.Quota => QuotaCommand.Encode(QuotaDraw.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
+            StoreAction.Access => AccessGenerator.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
+            StoreAction.Quota => QuotaCommand.Encode(QuotaGenerator.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
             _ => _store.Begin(operation.Step),
         };
-        return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
+        return operation.Command = AccessGenerator.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
     }
 
     /// <summary>Records and checks the reply to an applied command. Returns the name of the outcome.</summary>
@@ -192,7 +192,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     /// <summary>Encodes a command or a batch as a host does. The simulator's own commands have one byte, so a longer proposal stands for a batch.</summary>
     private byte[] BeginProposal(ClientOperation operation)
     {
-        bool isForSecond = new Draws(plan.Seed).Of(Concern.Application, 1 + client, operation.Step.Number).Chance(SecondMachineShare);
+        bool isForSecond = new RandomStreams(plan.Seed).Of(Concern.Application, 1 + client, operation.Step.Number).Chance(SecondMachineShare);
         StateMachineChecker machine = isForSecond ? world.Machine!.Second ?? world.Machine : world.Machine!;
         (byte[] prefix, byte[] proposed) = (NamePrefix.Of(machine.Name), MachineDefinition.Unescape(operation.Step.Value));
         byte[] command = plan.Application.BatchPercent > 0 && proposed.Length > 1

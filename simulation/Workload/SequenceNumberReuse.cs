@@ -19,7 +19,7 @@ namespace DEngine.Simulation.Workload;
 /// </summary>
 internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, int client)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private long _answered;
 
     /// <summary>Called when the client learns that a command of its session was applied. Sometimes reuses the command's sequence number.</summary>

@@ -26,8 +26,8 @@ internal sealed class SimulatedClient : ISessionPort
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly Draws _draws;
-    private readonly OperationDraw _operations;
+    private readonly RandomStreams _draws;
+    private readonly OperationGenerator _operations;
     private readonly OperationTracker _book;
     private readonly SequenceNumberReuse _repeated;
     private readonly TimeSpan _patience;
@@ -58,8 +58,8 @@ internal sealed class SimulatedClient : ISessionPort
     {
         _world = world;
         _plan = plan;
-        _draws = new Draws(plan.Seed);
-        _operations = new OperationDraw(plan, index, world.Machine);
+        _draws = new RandomStreams(plan.Seed);
+        _operations = new OperationGenerator(plan, index, world.Machine);
         _book = new OperationTracker(world, plan, index);
         _decides = decides;
         Index = index;

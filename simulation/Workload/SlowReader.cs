@@ -39,7 +39,7 @@ internal sealed class SlowReader
         ModelState newest = Newest;
         (_readsEvents, _isDescending, _fillsCache) = (random.Chance(0.3), random.Chance(0.3), random.Chance(0.5));
         _revision = random.Chance(0.5) ? Math.Max(newest.Revision, newest.CompactRevision) : random.Between(newest.CompactRevision, newest.Index);
-        _rest = random.Chance(0.8) ? KeyRange.All : KeyRange.Prefix(StoreDraw.Prefix);
+        _rest = random.Chance(0.8) ? KeyRange.All : KeyRange.Prefix(StoreRequestGenerator.Prefix);
 
         ModelState shown = _branch.At(_revision).Store;
         IEnumerable<ModelEvent> entries = shown.In(_rest).Select(record => new ModelEvent(record, null));

@@ -30,7 +30,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     /// <returns>The command, which is empty for a read-only operation.</returns>
     public byte[] Begin(OperationStep step)
     {
-        StoreDraw draw = DrawOf(step);
+        StoreRequestGenerator draw = DrawOf(step);
         _sent = step.Store switch
         {
             StoreAction.Txn => draw.Transaction($"name {client}-{step.Number}"),
@@ -73,7 +73,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     public void OnShown(OperationStep step, CommittedStates branch, PublishedRoot root)
     {
         _known = (root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
-        StoreDraw draw = DrawOf(step);
+        StoreRequestGenerator draw = DrawOf(step);
         if (step.Store == StoreAction.Query)
         {
             CheckerOf(branch).Ask(root, draw.Query());
@@ -95,7 +95,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     /// Returns the next command of etcd's lock recipe: each client puts a key with its lease under the prefix, and the key that was created first owns the
     /// lock.
     /// </summary>
-    private StoreCommand LockCommand(StoreDraw draw, OperationStep step)
+    private StoreCommand LockCommand(StoreRequestGenerator draw, OperationStep step)
     {
         long lease = _lockLease;
         if (lease != 0 && draw.Chance(_holdsLock ? 0.5 : 0.2)) return new StoreCommand.Renew([lease]);
@@ -115,7 +115,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             : new StoreCommand.Transact(Txn.If(named).Then(Txn.Delete(key)));
     }
 
-    private StoreDraw DrawOf(OperationStep step) => new(new Draws(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
+    private StoreRequestGenerator DrawOf(OperationStep step) => new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
 
     private QueryChecker CheckerOf(CommittedStates branch) =>
         new(branch, _who) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };

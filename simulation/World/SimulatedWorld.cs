@@ -32,7 +32,7 @@ internal sealed partial class SimulatedWorld
     private const long EventsMax = 3_000_000;
 
     private readonly RunPlan _plan;
-    private readonly Draws _draws;
+    private readonly RandomStreams _draws;
     private readonly Membership _told;
     private readonly Membership _formed;
     private readonly SimulatedNode[] _nodes;
@@ -52,7 +52,7 @@ internal sealed partial class SimulatedWorld
     public SimulatedWorld(RunPlan plan, RunScript? script = null)
     {
         _plan = plan;
-        _draws = new Draws(plan.Seed);
+        _draws = new RandomStreams(plan.Seed);
         _left = [.. plan.Aftermath];
         _nemesis = script is null ? new SwarmNemesis(plan, this) : new ScriptedNemesis(script);
         Network = new SimulatedNetwork(plan, Queue, _nemesis);

@@ -18,14 +18,14 @@ internal sealed class WallClocks
 
     private const long HourMs = 3_600_000;
 
-    private readonly Draws _draws;
+    private readonly RandomStreams _draws;
     private readonly long[] _skewsMs;
     private readonly int _firstWrong;
     private readonly TimeSpan _stepInterval;
 
     public WallClocks(RunPlan plan)
     {
-        (_draws, _skewsMs) = (new Draws(plan.Seed), new long[plan.NodeCount]);
+        (_draws, _skewsMs) = (new RandomStreams(plan.Seed), new long[plan.NodeCount]);
         if (plan.Clocks.Drift == 0) return;
         DeterministicRandom random = _draws.Of(Concern.WallClocks);
         WrongCount = random.Chance(0.7) ? 1 : random.Chance(0.5) ? 2 : 0;

@@ -32,7 +32,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
 
     private static readonly NodeId Tool = new(1);
 
-    private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Archive, 4);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Archive, 4);
 
     /// <summary>Runs a fault-free cluster until the archive has all of its entries and the nodes report this.</summary>
     /// <returns>A description of what did not happen in time, or an empty string if the archive caught up.</returns>

@@ -21,13 +21,13 @@ internal sealed class SimulatedArchive
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly Draws _draws;
+    private readonly RandomStreams _draws;
     private readonly SortedDictionary<long, ArchiveTask> _tasks = [];
     private long _submitted;
 
     public SimulatedArchive(SimulatedWorld world, RunPlan plan)
     {
-        (_world, _plan, _draws) = (world, plan, new Draws(plan.Seed));
+        (_world, _plan, _draws) = (world, plan, new RandomStreams(plan.Seed));
         Checker = new ArchiveChecker(world, plan, Files);
     }
 

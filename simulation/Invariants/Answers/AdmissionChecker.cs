@@ -23,14 +23,14 @@ internal static class AdmissionChecker
         {
             Compare(StoreRequest.OfUser("list"), true);
             Compare(StoreRequest.OfRoot("backup"), model.Has(user, "root"));
-            foreach (KeyRange keys in AccessDraw.Ranges)
+            foreach (KeyRange keys in AccessGenerator.Ranges)
             {
                 Compare(keys.IsSingleKey ? StoreRequest.Get(keys.Start) : StoreRequest.Showing(keys, "range"), model.May(user, keys, KeyAccess.Read));
                 byte[] delete = new StoreCommand.Transact(Txn.Do(Txn.Delete(keys))).Encode().Span.ToArray();
                 Compare(StoreRequest.Command(delete), model.May(user, keys, KeyAccess.Write));
             }
 
-            foreach ((string service, string message) in AccessDraw.Services.SelectMany(static _ => AccessDraw.Messages, static (service, message) => (service, message)))
+            foreach ((string service, string message) in AccessGenerator.Services.SelectMany(static _ => AccessGenerator.Messages, static (service, message) => (service, message)))
             {
                 foreach (ServiceAccess kind in Kinds) Compare(StoreRequest.OfService(service, kind, message), model.May(user, service, kind, message));
                 if (message.Length == 0) continue;

@@ -151,7 +151,7 @@ internal sealed class CommittedStates
         if (LastIndex == 0) return;
         _times.Judge(_applier.Times.Current);
         _applier.Publish();
-        DeterministicRandom random = new Draws(_plan.Seed).Of(Concern.Encoding);
+        DeterministicRandom random = new RandomStreams(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();
         new SnapshotEncodingChecker(_plan, Last).Judge(capture, ref random);
     }

@@ -17,7 +17,7 @@ namespace DEngine.Simulation.Machines.Durable;
 /// <summary>Provides the disk for one node's durable state machines, injects faults into it, and checks the halts.</summary>
 internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly List<DurableMachine> _machines = [];
 
     public MachineDisk Disk { get; set; } = new();

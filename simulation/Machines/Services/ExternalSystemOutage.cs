@@ -14,7 +14,7 @@ internal readonly record struct ExternalSystemOutage(TimeSpan From, TimeSpan Unt
     /// <param name="chance">The probability that the run has an outage at all.</param>
     public static ExternalSystemOutage Draw(RunPlan plan, double chance)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Outside);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Outside);
 
         // Faults last 30 to 120 election timeouts. A scenario does not specify that duration, and must still have the same outage.
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin, from = timeout * random.Between(5, 20);

@@ -11,7 +11,7 @@ internal static class CorruptionGenerator
 
     public static RunPlan Draw(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Rot);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Rot);
         if (plan.Faults.WeightOf(FaultKind.BitRot) == 0 || !random.Chance(Share)) return plan;
         FaultPlan faults = plan.Faults.With(Moment.Sending, 0.3 * random.NextDouble());
         return plan with { Faults = faults with { RotsAgain = random.Chance(0.5) || faults.RotsAgain } };

@@ -12,7 +12,7 @@ internal static class DiskSpaceGenerator
 
     public static RunPlan Draw(RunPlan plan, long scale)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Room);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Room);
         if (random.Chance(0.4)) plan = plan with { Disk = plan.Disk with { WriteBytesMax = random.Between(1, 2000) } };
         if (!plan.Profile.Picks(Feature.SmallDisks, Share, ref random)) return plan;
         int segment = 8192 << (int)random.Next(3);

@@ -11,7 +11,7 @@ internal static class ClientFaultProfiles
 {
     public static RunPlan Draw(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.ClientFaults);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.ClientFaults);
         FaultPlan faults = plan.Faults;
         if (random.Chance(0.15))
         {

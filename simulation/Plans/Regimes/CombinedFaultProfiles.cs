@@ -12,7 +12,7 @@ internal static class CombinedFaultProfiles
 {
     public static RunPlan Draw(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Combination);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Combination);
         if (random.Chance(0.15)) plan = plan with { Faults = plan.Faults.With(Moment.ReadIndex, 0.1 * random.NextDouble()) };
         bool hasRoom = plan.Disk.CapacityBytes == long.MaxValue;
         if (hasRoom) plan = SizeFaultProfiles.Draw(plan, ref random);

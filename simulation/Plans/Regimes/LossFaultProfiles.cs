@@ -11,7 +11,7 @@ internal static class LossFaultProfiles
 
     public static RunPlan Draw(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Loss, 1);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Loss, 1);
         if (plan.Disk.Flush is null || plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;
         return plan with { Faults = plan.Faults.With(FaultKind.GiveUp, 2 + plan.Faults.TotalWeight) };
     }

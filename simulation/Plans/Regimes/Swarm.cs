@@ -14,7 +14,7 @@ internal static class Swarm
 {
     public static RunPlan Draw(ulong seed, Profile profile)
     {
-        DeterministicRandom random = new Draws(seed).Of(Concern.Plan);
+        DeterministicRandom random = new RandomStreams(seed).Of(Concern.Plan);
         int nodes = random.Next(20) switch
         {
             0 => 1,
@@ -26,21 +26,21 @@ internal static class Swarm
         if (profile.NeedsThreeNodes) nodes = Math.Max(nodes, 3);
         long scale = random.Between(5, 20);
         RunPlan plan = Draw(seed, nodes, scale, ref random) with { Profile = profile };
-        DeterministicRandom moments = new Draws(seed).Of(Concern.Moments);
+        DeterministicRandom moments = new RandomStreams(seed).Of(Concern.Moments);
         plan = plan with { Faults = plan.Faults with { Moments = FaultPlan.DrawMoments(ref moments), RotsEverywhere = moments.Chance(0.25) } };
-        plan = plan with { Node = plan.Node with { Snapshots = SnapshotDraw.Draw(seed, plan.Node.Raft.ElectionTimeoutMin) } };
-        RunPlan ofRegime = EchoDraw.Draw(OvertakingDraw.Draw(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
+        plan = plan with { Node = plan.Node with { Snapshots = SnapshotGenerator.Draw(seed, plan.Node.Raft.ElectionTimeoutMin) } };
+        RunPlan ofRegime = EchoGenerator.Draw(OvertakingGenerator.Draw(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
 
         // Several of a profile's features require processes to be terminated.
-        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingDraw.Draw(plan, scale) : ofRegime;
-        plan = PartsDraw.Draw(CorruptionGenerator.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
-        plan = PreferenceDraw.Draw(LostVolumeDraw.Draw(plan));
-        plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopDraw.Draw(plan), scale))));
-        plan = ClientFaultProfiles.Draw(OutrunDraw.Draw(plan));
-        plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        plan = ProfileDraw.Prepare(LossFaultProfiles.Draw(CombinedFaultProfiles.Draw(plan)));
-        plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(plan)))));
-        return ViewsDraw.Draw(ServiceDraw.Draw(plan));
+        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Draw(plan, scale) : ofRegime;
+        plan = PartsGenerator.Draw(CorruptionGenerator.Draw(MembershipGenerator.Draw(WrongEffectGenerator.Draw(PersistenceGenerator.Draw(ScrubGenerator.Draw(plan), scale)))));
+        plan = PreferenceGenerator.Draw(LostVolumeGenerator.Draw(plan));
+        plan = ForgeGenerator.Draw(DirectoriesGenerator.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopGenerator.Draw(plan), scale))));
+        plan = ClientFaultProfiles.Draw(OutrunGenerator.Draw(plan));
+        plan = plan with { Network = plan.Network with { ResetsPeers = new RandomStreams(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
+        plan = ProfileGenerator.Prepare(LossFaultProfiles.Draw(CombinedFaultProfiles.Draw(plan)));
+        plan = PagesGenerator.Draw(StorePlanGenerator.Draw(FeatureLevelGenerator.Draw(ThresholdGenerator.Draw(DeploymentGenerator.Draw(plan)))));
+        return ViewsGenerator.Draw(ServiceGenerator.Draw(plan));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>
@@ -61,7 +61,7 @@ internal static class Swarm
     {
         NodeOptions node = DrawNode(ref random, scale);
         ClockPlan clocks = ClockPlan.Draw(ref random);
-        DeterministicRandom mix = new Draws(seed).Of(Concern.Workload);
+        DeterministicRandom mix = new RandomStreams(seed).Of(Concern.Workload);
         return new RunPlan
         {
             Seed = seed,

@@ -44,7 +44,7 @@ internal sealed class OperationParser(RunPlan plan)
     {
         int count = words.Times();
         words.End();
-        var draw = new OperationDraw(plan, client);
+        var draw = new OperationGenerator(plan, client);
         var operations = new List<OperationStep>();
         for (int i = 0; i < count; i++)
         {

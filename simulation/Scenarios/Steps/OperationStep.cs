@@ -48,7 +48,7 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
 
     /// <summary>Creates a store operation of feature level 0.2. It is represented as a scan if it is read-only, and as a write otherwise.</summary>
     public static OperationStep OfStore(int client, long number, StoreAction action) =>
-        new(client, number, action is StoreAction.Query or StoreAction.Watch ? ClientFunction.Scan : ClientFunction.Write, StoreDraw.Prefix)
+        new(client, number, action is StoreAction.Query or StoreAction.Watch ? ClientFunction.Scan : ClientFunction.Write, StoreRequestGenerator.Prefix)
         {
             Store = action,
             Consistency = action == StoreAction.Watch ? Protocol.Messages.ReadConsistency.Eventual : Protocol.Messages.ReadConsistency.Linearizable,

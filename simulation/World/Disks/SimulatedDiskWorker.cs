@@ -23,7 +23,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>The maximum duration of a background sync, as a multiple of a step's duration.</summary>
     public const int SyncFactorMax = 4;
 
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly List<PersistBatch> _submitted = [];
     private LogWork? _work;
     private WatchedLog? _log;

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly Queue<SnapshotResult> _results = new();
     private SnapshotWork? _work;
     private bool _isAtStep;

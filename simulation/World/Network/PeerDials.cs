@@ -12,7 +12,7 @@ namespace DEngine.Simulation.World.Network;
 /// </summary>
 internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly Connection[,] _connections = new Connection[plan.NodeCount, plan.NodeCount];
     private readonly TimeSpan[] _startedAt = new TimeSpan[plan.NodeCount];
 

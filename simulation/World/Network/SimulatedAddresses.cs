@@ -38,7 +38,7 @@ internal sealed class SimulatedAddresses(RunPlan plan)
         var own = new Member(new NodeId((uint)position + 1), MembershipRole.Learner, Attributes: plan.AttributesOf(position), Address: Of(position));
         if (position < plan.NodeCount - plan.Spares) return own with { Role = MembershipRole.Voter };
         if (own.IsWitness) return own with { Attributes = MemberAttributes.Witness | MemberAttributes.Promotable };
-        return new Draws(plan.Seed).Of(Concern.Joining, position).Next(10) switch
+        return new RandomStreams(plan.Seed).Of(Concern.Joining, position).Next(10) switch
         {
             0 or 4 => own with { Attributes = MemberAttributes.ReadOnly },
             1 or 2 => own,

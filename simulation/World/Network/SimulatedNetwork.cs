@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Network;
 /// </summary>
 internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis nemesis)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly LinkState[,] _links = new LinkState[plan.NodeCount + plan.Workload.ClientCount, plan.NodeCount + plan.Workload.ClientCount];
 
     /// <summary>The number of frames so far, keyed by <see cref="FrameName.Subject"/>.</summary>

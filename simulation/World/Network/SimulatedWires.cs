@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Network;
 /// <param name="breaks">Whether connections break at random. Otherwise only a script breaks them.</param>
 internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool breaks)
 {
-    private readonly Draws _draws = new(plan.Seed);
+    private readonly RandomStreams _draws = new(plan.Seed);
     private readonly List<SimulatedWire> _wires = [];
 
     private TimeSpan Now => world.Queue.Now;

@@ -21,8 +21,8 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
 
     private static readonly TimeSpan CheapCallMax = TimeSpan.FromMicroseconds(2);
 
-    private readonly Draws _draws = new(plan.Seed);
-    private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.CallTimes, node.Position, node.Life);
+    private readonly RandomStreams _draws = new(plan.Seed);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.CallTimes, node.Position, node.Life);
     private (long Number, Slowdown Kind) _period = (-1, Slowdown.None);
     private TimeSpan _elapsed;
     private TimeSpan _slowTime;

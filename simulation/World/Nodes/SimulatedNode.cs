@@ -46,7 +46,7 @@ internal sealed partial class SimulatedNode
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly Draws _draws;
+    private readonly RandomStreams _draws;
     private readonly SimulatedDiskWorker _worker;
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
@@ -78,7 +78,7 @@ internal sealed partial class SimulatedNode
     {
         _world = world;
         _plan = plan;
-        _draws = new Draws(plan.Seed);
+        _draws = new RandomStreams(plan.Seed);
         Position = position;
         Id = new NodeId((uint)position + 1);
         Program = Installed = plan.FirstProgramOf(position);

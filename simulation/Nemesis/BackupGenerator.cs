@@ -1,0 +1,65 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Nemesis;
+
+/// <summary>
+/// Randomly decides when an operator takes a backup, and of which node. In runs that mix up directories, a backup may be restored into the running cluster.
+/// </summary>
+internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
+{
+    private const double Share = 0.15;
+    private const int BackupsPerRun = 3;
+
+    private readonly RandomStreams _draws = new(plan.Seed);
+    private long _ordinal;
+    private long _faults;
+    private int _leftAfterFaults;
+
+    private bool MixesDirectories => plan.Faults.WeightOf(FaultKind.Directory) > 0;
+
+    /// <summary>
+    /// Whether the service makes external calls and has only one release. Such runs take backups, because a restore is what makes a service repeat a call with
+    /// another key.
+    /// </summary>
+    private bool CallsOutside => plan.Machine is { Answerers.IsEmpty: false, CreateOld: null };
+
+    public void Begin()
+    {
+        DeterministicRandom random = _draws.Of(Concern.Backups);
+        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || CallsOutside || random.Chance(Share))) return;
+        _leftAfterFaults = 2;
+        ScheduleNext(ref random);
+    }
+
+    /// <summary>Sometimes backs up a directory that has just lost data, before a startup has seen it.</summary>
+    public void AfterFault()
+    {
+        if (_leftAfterFaults == 0) return;
+        DeterministicRandom random = _draws.Of(Concern.Backups, 0, ++_faults);
+        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } hurt) return;
+        _leftAfterFaults--;
+        world.Perform(new BackupStep(hurt.Position, IsOfDirectory: true));
+    }
+
+    public void OnDue()
+    {
+        if (world.IsSettled) return;
+        DeterministicRandom random = _draws.Of(Concern.Backups, ++_ordinal);
+        ScheduleNext(ref random);
+
+        SimulatedNode node = world.Nodes[(int)random.Next(plan.NodeCount)];
+        world.Perform(new BackupStep(node.Position, IsOfDirectory: random.Chance(0.4)));
+
+        bool mayRestore = MixesDirectories && world.Checker.CommittedMembership is not null && node is { HasOwnDirectory: true, IsWitness: false };
+        if (mayRestore && world.MayWipe(node.Position))
+            world.Perform(new RestoreStep(node.Position, IsFormed: random.Chance(0.4), random.Between(TimeSpan.FromMilliseconds(1), plan.Faults.DurationMax)));
+    }
+
+    private void ScheduleNext(ref DeterministicRandom random) =>
+        world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / BackupsPerRun), new SimulationEvent(EventKind.BackupDue));
+}

@@ -1,0 +1,79 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Nemesis;
+
+/// <summary>
+/// Checks before injecting a data loss whether the committed entries would survive it. It also generates the admin requests of an operator who gives up on a
+/// node that is only temporarily unreachable.
+/// </summary>
+internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
+{
+    /// <summary>The fraction of runs in which power losses and admin requests are injected without checking that the committed entries survive.</summary>
+    private const double Reckless = 0.2;
+
+    private readonly bool _isReckless = new RandomStreams(plan.Seed).Of(Concern.Loss).Chance(Reckless);
+
+    /// <summary>
+    /// Returns what a power loss does to a node's unsynced writes. In a run that acknowledges entries before syncing them, the writes are kept if the node is
+    /// the last one that stores all committed entries, unless the run is reckless.
+    /// </summary>
+    public Unsynced Survivable(int node, Unsynced unsynced) =>
+        plan.Disk.Flush is null || _isReckless || world.IsKeptBy(other => other.Position != node) ? unsynced : Unsynced.Kept;
+
+    /// <summary>
+    /// Returns true if a node may be corrupted. Corruption by position affects several disks at once, so that they have to repair their gaps from each other.
+    /// In runs where nodes are permanently lost or store no data, however, the other nodes must be able to do without this one.
+    /// </summary>
+    public bool MayDamage(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
+
+    /// <summary>
+    /// Makes a node unreachable for a long time, while so many of the others lose power that they cannot elect a leader. If nodes are already stuck like that,
+    /// it requests that they accept the loss instead.
+    /// </summary>
+    public void GiveUp(int node, ref DeterministicRandom random)
+    {
+        SimulatedNode[] nodes = world.Nodes.ToArray();
+        SimulatedNode[] waiting =
+            Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.IsResponsiveAt(world.Queue.Now));
+        if (waiting.Length > 0)
+        {
+            foreach (SimulatedNode ordered in waiting)
+            {
+                if (IsOrderDue(ordered) && random.Chance(0.9)) world.Perform(new AcceptLossStep(ordered.Position));
+            }
+
+            return;
+        }
+
+        if (world.LeaderOr(-1) < 0) return;
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
+        TimeSpan away = timeout * random.Between(4, 20);
+        if (nodes[node].IsLeader) world.Perform(new ProposeStep(node, 1));
+        world.Perform(random.Next(4) switch
+        {
+            0 => new CrashStep(node, Unsynced.Stays, away),
+
+            // The events that a pause has delayed arrive when it ends, which must happen before the cluster is checked at rest.
+            1 => new PauseStep(node, away * 0.4),
+            _ => new CutStep(Shapes.Isolate(plan.NodeCount, node), away),
+        });
+        foreach (SimulatedNode other in nodes.Where(other => other.Position != node))
+        {
+            Unsynced unsynced = _isReckless || world.IsKeptBy(third => third != other && third.Position != node) ? Unsynced.Lost : Unsynced.Kept;
+            if (random.Chance(0.8)) world.Perform(new CrashStep(other.Position, unsynced, random.Between(timeout / 100, timeout / 3)));
+        }
+    }
+
+    /// <summary>Returns true if the reachable nodes cannot elect a leader, but could after accepting the loss.</summary>
+    private bool IsOrderDue(SimulatedNode ordered)
+    {
+        bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, ordered) && !node.IsGivenUp;
+        return !ordered.HasLeftLoop && world.Checker.CommittedMembership is not null
+            && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_isReckless || world.IsKeptBy(IsThere));
+    }
+}
