@@ -18,7 +18,7 @@ internal sealed class DistantCluster : IDisposable
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _group.StartAsync(cancellationToken);
-        await _group.LeadAtFirstAsync(cancellationToken);
+        await _group.MakeFirstNodeLeaderAsync(cancellationToken);
     }
 
     public string EndpointAt(Place place) => place == Place.Afar ? RelayTo(_group.Endpoints[0], AfarMs) : _group.Endpoints[place == Place.Leader ? 0 : 1];

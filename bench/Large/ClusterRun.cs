@@ -64,7 +64,7 @@ internal sealed class ClusterRun : IDisposable
         await _steps.RunAsync("start", async () =>
         {
             await _cluster.StartAsync(cancellationToken);
-            await _group.LeadAtFirstAsync(cancellationToken);
+            await _group.MakeFirstNodeLeaderAsync(cancellationToken);
             _term = (await _cluster.ViewAsync(Leader, cancellationToken)).Term;
         });
         await StepAsync($"fill {_ledger.Keys:N0} keys", FillAsync, cancellationToken);

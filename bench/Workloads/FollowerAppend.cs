@@ -25,7 +25,7 @@ internal sealed class FollowerAppend : IWorkload
 
         var request = new AppendRequest(1, previous, previous.Index, Round: 0, _entries.Length);
         raft.OnAppendRequest(RaftPass.Second, request, _entries, _pass.Now());
-        _pass.Leave();
+        _pass.EndPass();
         raft.OnPersisted(raft.LastTicket, _pass.Now());
         Invariant.Holds(raft.DurableIndex == previous.Index + _entries.Length, "what was taken is durable");
     }

@@ -16,11 +16,11 @@ internal sealed class LeaderCommit : IWorkload
     {
         RaftNode raft = _pass.Raft;
         bool taken = raft.Propose(EntryKind.Command, _payload, _pass.Now(), out LogPosition position);
-        _pass.Leave();
+        _pass.EndPass();
         _pass.Accept(RaftPass.Second, position.Index);
         raft.OnPersisted(raft.LastTicket, _pass.Now());
         _pass.Accept(RaftPass.Third, position.Index);
-        _pass.Leave();
+        _pass.EndPass();
         Invariant.Holds(taken && raft.CommitIndex == position.Index, "what was proposed is committed");
     }
 }

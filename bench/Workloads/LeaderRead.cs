@@ -16,11 +16,11 @@ internal sealed class LeaderRead : IWorkload
     {
         RaftNode raft = _pass.Raft;
         bool taken = raft.RequestRead(default, deadline: TimeSpan.MaxValue, _pass.Now());
-        _pass.Leave();
+        _pass.EndPass();
         _round++;
         raft.OnHeartbeatResponse(RaftPass.Second, new HeartbeatResponse(raft.Term, _round), _pass.Now());
         raft.OnHeartbeatResponse(RaftPass.Third, new HeartbeatResponse(raft.Term, _round), _pass.Now());
         Invariant.Holds(taken && raft.TryTakeRead(out _, out _), "a confirmed read is released");
-        _pass.Leave();
+        _pass.EndPass();
     }
 }

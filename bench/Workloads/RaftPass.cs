@@ -35,21 +35,21 @@ internal sealed class RaftPass
         _now += _options.ElectionTimeoutMax;
         Raft.Tick(_now);
         Raft.OnPreVoteResponse(Second, new PreVoteResponse(Raft.Term + 1, Granted: true), Now());
-        Leave();
+        EndPass();
         Raft.OnPersisted(Raft.LastTicket, Now());
         Raft.OnVoteResponse(Second, new VoteResponse(Raft.Term, Granted: true), Now());
         Invariant.Holds(Raft.IsLeader, "the only candidate is elected");
-        Leave();
+        EndPass();
         Raft.OnPersisted(Raft.LastTicket, Now());
         Accept(Second, Raft.Log.LastIndex);
         Accept(Third, Raft.Log.LastIndex);
-        Leave();
+        EndPass();
     }
 
     public void Accept(NodeId from, long index) => Raft.OnAppendAccepted(from, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Round: 0), Now());
 
     /// <summary>Ends a pass as the node's event loop does. Outgoing messages are dropped, and pending writes get their ticket.</summary>
-    public void Leave()
+    public void EndPass()
     {
         Raft.FinishPass(Now());
         Effects effects = Raft.Effects;

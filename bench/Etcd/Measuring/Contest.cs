@@ -85,7 +85,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         {
             foreach (Entrant entrant in fresh)
             {
-                if (first >= entrant.Load.Keys) await entrant.Cluster.LeadsAtFirstAsync(cancellationToken);
+                if (first >= entrant.Load.Keys) await entrant.Cluster.IsFirstNodeLeaderAsync(cancellationToken);
                 else await PutAsync(entrant, first, cancellationToken);
             }
         }
@@ -154,7 +154,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         LoadedCluster cluster = entrant.Cluster;
         long requests = (long)_requests[entrant.WorkGroup] * turns.Count;
         TimeSpan left = await cluster.SettleAsync(cancellationToken);
-        bool leads = await cluster.LeadsAtFirstAsync(cancellationToken);
+        bool leads = await cluster.IsFirstNodeLeaderAsync(cancellationToken);
         Sample[] charged = [.. turns.Select(turn => LoadedCluster.Charge(turn, entrant.Load, left.TotalSeconds / requests) with { LeaderChanged = !leads })];
 
         // Querying the GC pauses costs a node some work, so they are measured only for all turns together, and have no error estimate.

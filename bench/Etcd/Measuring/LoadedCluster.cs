@@ -42,7 +42,7 @@ internal sealed class LoadedCluster : IDisposable
     {
         await _group.StartAsync(cancellationToken);
         await Product.SetUpAsync(_group.Nodes[await _group.FindLeaderAsync(cancellationToken)], cancellationToken);
-        await _group.LeadAtFirstAsync(cancellationToken);
+        await _group.MakeFirstNodeLeaderAsync(cancellationToken);
         await HoldWatchesAsync(cancellationToken);
         _group.Suspend(Clients);
     }
@@ -92,7 +92,7 @@ internal sealed class LoadedCluster : IDisposable
     public Task<TimeSpan?> PauseTimeAsync(CancellationToken cancellationToken) => AwakeAsync(() => Product.PauseTimeAsync(_group.Nodes[0], cancellationToken));
 
     /// <summary>Returns whether the first node is the leader. Throws an exception if an idle watch has ended.</summary>
-    public Task<bool> LeadsAtFirstAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
+    public Task<bool> IsFirstNodeLeaderAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
     {
         await HoldWatchesAsync(cancellationToken);
         return await Product.LeadsAsync(_group.Nodes[0], cancellationToken);

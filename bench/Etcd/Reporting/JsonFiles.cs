@@ -27,7 +27,7 @@ internal static class JsonFiles
                 select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, estimate.Value, estimate.Error, estimate.Rounds, Disturbed = results.IsDisturbed(ratio) },
             Release = results.Options.Builds.Release?.Name,
             results.BesideRelease,
-            Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.BesideReference),
+            Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.CompareWithReference),
             results.Samples,
         });
 

@@ -37,7 +37,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     public bool Disturbed => Series.Any(IsDisturbed);
 
     /// <summary>The current build's regression-checked figures, compared with the release. The list is empty if there is no release.</summary>
-    public IReadOnlyList<ComparedLine> BesideRelease => options.Builds.Release is null ? [] : BesideReference(options.Builds.Today);
+    public IReadOnlyList<ComparedLine> BesideRelease => options.Builds.Release is null ? [] : CompareWithReference(options.Builds.Today);
 
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
 
@@ -75,7 +75,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public Estimate? MinusReference(string name, string figure, Build build) => WithReference(name, figure, build, (ours, theirs) => ours - theirs);
 
-    public IReadOnlyList<ComparedLine> BesideReference(Build build) =>
+    public IReadOnlyList<ComparedLine> CompareWithReference(Build build) =>
     [
         .. from line in Catalog.RegressionChecked
            let comparison = Compare(line.Case, line.Figure, build)
@@ -104,7 +104,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     {
         foreach (Build build in options.Builds.Others)
         {
-            IReadOnlyList<ComparedLine> lines = BesideReference(build);
+            IReadOnlyList<ComparedLine> lines = CompareWithReference(build);
             string reference = options.Builds.Reference.Name;
             string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
             int judged = lines.Count(line => line.Comparison.IsWorse is not null);

@@ -117,7 +117,7 @@ internal sealed class NodeGroup : IDisposable
     }
 
     /// <summary>Makes the first node the leader, because that node receives the load.</summary>
-    public Task LeadAtFirstAsync(CancellationToken cancellationToken) => UntilAsync(
+    public Task MakeFirstNodeLeaderAsync(CancellationToken cancellationToken) => UntilAsync(
         "make its first node the leader",
         async () =>
         {
