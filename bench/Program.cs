@@ -21,21 +21,21 @@ switch (args)
     case ["budget", string path]:
         return BudgetCommand.Run(path);
     case ["cluster", string executable]:
-        return await ClusterCommand.RunAsync(executable, TimeSpan.FromSeconds(5));
+        return await ClusterBenchCommand.RunAsync(executable, TimeSpan.FromSeconds(5));
     case ["cluster", string executable, string seconds] when double.TryParse(seconds, CultureInfo.InvariantCulture, out double duration) && duration > 0:
-        return await ClusterCommand.RunAsync(executable, TimeSpan.FromSeconds(duration));
+        return await ClusterBenchCommand.RunAsync(executable, TimeSpan.FromSeconds(duration));
     case ["stalled", string executable]:
-        return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(5));
+        return await ClusterBenchCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(5));
     case ["stalled", string executable, string seconds] when double.TryParse(seconds, CultureInfo.InvariantCulture, out double duration) && duration > 0:
-        return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
+        return await ClusterBenchCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
     case ["etcd", string executable, string directory, .. string[] options]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => EtcdBenchCommand.RunAsync(executable, directory, options, stop));
     case ["distance", string executable, string directory, .. string[] options]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => DistanceCommand.RunAsync(executable, directory, options, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => DistanceCommand.RunAsync(executable, directory, options, stop));
     case ["large", string executable, string directory, .. string[] options]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
     case ["library", string directory, .. string[] options]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => LibraryCommand.RunAsync(directory, options, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => LibraryCommand.RunAsync(directory, options, stop));
     case [NodeHost.Command, string libraries, string liveMegabytes]:
         return NodeHost.ServeOn(libraries, int.Parse(liveMegabytes, CultureInfo.InvariantCulture));
     case [Worker.Command, string libraries, .. string[] node] when node.Length <= 2:
@@ -43,21 +43,21 @@ switch (args)
     case [DotNextNode.Command, string place, string own, .. string[] members]:
         return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
-        return await ClusterCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
     case ["profile", string executable, string directory, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration > 0:
-        return await ClusterCommand.UntilInterruptedAsync(stop => ProfileCommand.RunAsync(executable, directory, TimeSpan.FromSeconds(duration), stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => ProfileCommand.RunAsync(executable, directory, TimeSpan.FromSeconds(duration), stop));
     case ["services", .. string[] release] when release.Length <= 1:
-        return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
     case ["sqlite", string executable, string released, string megabytes] when ushort.TryParse(megabytes, out ushort size) && size > 0:
-        return await ClusterCommand.UntilInterruptedAsync(stop => SqliteRun.RunAsync(executable, released, size, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => SqliteRun.RunAsync(executable, released, size, stop));
     case ["calls"]:
-        return await ClusterCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
+        return await ClusterBenchCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
     case ["archive", string executable, .. string[] options]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => ArchiveCommand.RunAsync(executable, options, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => ArchiveCommand.RunAsync(executable, options, stop));
     case ["tenants", string executable]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, TenantsCommand.ConnectionsDefault, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, TenantsCommand.ConnectionsDefault, stop));
     case ["tenants", string executable, string connections] when ushort.TryParse(connections, out ushort count) && count > 0:
-        return await ClusterCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, count, stop));
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, count, stop));
     case [Flood.Command, string endpoint, string connections]:
         return await Flood.RunAsync(endpoint, int.Parse(connections, CultureInfo.InvariantCulture));
     case ["replay", string archive]:

@@ -25,10 +25,10 @@ internal static class FlatCommand
         int third = Math.Min(IntervalsMax, (int)duration.TotalSeconds) / 3;
         using ServerCluster cluster = await ServerCluster.StartAsync(executable, $"[store]\nkeep_bytes = {64 << 20}", cancellationToken);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(30) };
-        await using Callers callers = Callers.Connect(Api.Native, cluster.Endpoints[0], Writers);
-        var scenario = new Scenario("put", Writers, callers.Put, Callers.Keys.Bytes.Length);
+        await using LoadCallers callers = LoadCallers.Connect(Api.Native, cluster.Endpoints[0], Writers);
+        var scenario = new ClusterScenario("put", Writers, callers.Put, LoadCallers.Keys.Bytes.Length);
         var generator = new LoadGenerator(TimeSpan.Zero, duration / (3 * third), static () => []);
-        Console.WriteLine($"Three servers, {Writers:N0} writers, {scenario.KeyCount:N0} keys, values of {Callers.Keys.Value.Length} bytes. The first node led at the start.");
+        Console.WriteLine($"Three servers, {Writers:N0} writers, {scenario.KeyCount:N0} keys, values of {LoadCallers.Keys.Value.Length} bytes. The first node led at the start.");
         Console.WriteLine("For each node: resident MB (mean/most), MB on disk (mean/most), entries applied a second.");
 
         List<Usage[]> intervals = [];

@@ -34,7 +34,7 @@ internal static class GuideScenarios
             {
                 foreach (int callers in (int[])[1, 100, 1_000])
                 {
-                    var scenario = new Scenario($"guide: {readPercent}% reads, {callers} at a time", callers, worker => target.Mix(worker, readPercent));
+                    var scenario = new ClusterScenario($"guide: {readPercent}% reads, {callers} at a time", callers, worker => target.Mix(worker, readPercent));
                     ResultTable.WriteName(scenario.Name);
                     ResultTable.WriteRest(await generator.RunAsync(scenario, cancellationToken));
                 }

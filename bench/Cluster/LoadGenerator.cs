@@ -9,7 +9,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Runs a closed loop, in which each worker sends its next request when the previous one has completed.</summary>
-    public Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => MeasureAsync(
+    public Task<LoadResult> RunAsync(ClusterScenario scenario, CancellationToken cancellationToken) => MeasureAsync(
         (from, until) => Enumerable.Range(0, scenario.Workers)
             .Select(worker => Task.Run(() => WorkAsync(scenario, worker, from, until, cancellationToken), cancellationToken)),
         cancellationToken);
@@ -17,7 +17,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
     /// <summary>
     /// Runs an open loop, in which requests are sent at fixed times and latency is measured from the scheduled send time. It works only on Linux.
     /// </summary>
-    public Task<LoadResult> RunPacedAsync(Scenario scenario, double perSecond, CancellationToken cancellationToken) => MeasureAsync(
+    public Task<LoadResult> RunPacedAsync(ClusterScenario scenario, double perSecond, CancellationToken cancellationToken) => MeasureAsync(
         (from, until) =>
         [
             Task.Factory.StartNew(
@@ -50,7 +50,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
             tallies.FirstOrDefault(tally => tally.Failed > 0)?.Error);
     }
 
-    private static async Task<Tally> WorkAsync(Scenario scenario, int worker, long from, long until, CancellationToken cancellationToken)
+    private static async Task<Tally> WorkAsync(ClusterScenario scenario, int worker, long from, long until, CancellationToken cancellationToken)
     {
         Request request = scenario.RequestOf(worker);
         var tally = new Tally();
@@ -76,7 +76,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
         return tally;
     }
 
-    private static async Task<Tally> PaceAsync(Scenario scenario, double perSecond, long from, long until, CancellationToken cancellationToken)
+    private static async Task<Tally> PaceAsync(ClusterScenario scenario, double perSecond, long from, long until, CancellationToken cancellationToken)
     {
         Request[] workers = [.. Enumerable.Range(0, scenario.Workers).Select(scenario.RequestOf)];
         var tally = new Tally();

@@ -15,7 +15,7 @@ internal static class ProfileCommand
         try
         {
             Console.WriteLine($"Three servers, DiskFirst, {Writers} writers. Recording for {duration.TotalSeconds:0} s after a warm-up ...");
-            var scenario = new Scenario("put", Writers, new KeyValueTarget(clients).Put);
+            var scenario = new ClusterScenario("put", Writers, new KeyValueTarget(clients).Put);
             var generator = new LoadGenerator(TimeSpan.Zero, TimeSpan.FromSeconds(3), cluster.ProcessorTimes);
             await generator.RunAsync(scenario, cancellationToken);
             Task recording = Task.WhenAll(cluster.ProcessIds.Select(

@@ -27,7 +27,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
             var generator = new LoadGenerator(warmUp, duration, cluster.ProcessorTimes);
 
             // Warm up first, so that all three nodes run compiled code in every measurement.
-            await generator.RunAsync(new Scenario("warm-up", Writers, target.Put), cancellationToken);
+            await generator.RunAsync(new ClusterScenario("warm-up", Writers, target.Put), cancellationToken);
             ResultTable.WriteHeader("leader", "follower", "stopped one");
             double before = await MeasureAsync(generator, "all up", target, cancellationToken);
             cluster.LastFollower.Pause();
@@ -45,7 +45,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
     private static async Task<double> MeasureAsync(LoadGenerator generator, string when, KeyValueTarget target, CancellationToken cancellationToken)
     {
         string name = $"put, {Writers} writers, {when}";
-        LoadResult result = await generator.RunAsync(new Scenario(name, Writers, target.Put), cancellationToken);
+        LoadResult result = await generator.RunAsync(new ClusterScenario(name, Writers, target.Put), cancellationToken);
         ResultTable.WriteName(name);
         ResultTable.WriteRest(result);
         return result.PerSecond;

@@ -78,7 +78,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
             await DistanceCase.FillAsync(store);
         }
 
-        Side[] sides = [new(etcd, at => new GrpcConnection(at)), new(ours, at => new GrpcConnection(at)), new(ours, at => new NativeConnection(at))];
+        Side[] sides = [new(etcd, at => new GrpcConnection(at)), new(ours, at => new GrpcConnection(at)), new(ours, at => new NativeLoadConnection(at))];
         List<string[]> rows = [];
         foreach (DistanceCase line in Cases)
         {
@@ -100,7 +100,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         IStoreConnection[][] stores = [.. sides.Select(side => Enumerable.Range(0, count).Select(_ => side.Connect(side.Cluster.EndpointAt(line.Place))).ToArray())];
         try
         {
-            TurnLoad[] loads = [.. stores.Select(own => new TurnLoad(new Scenario(line.Name, line.Callers, caller => _ => line.Send(own[caller % count]))))];
+            TurnLoad[] loads = [.. stores.Select(own => new TurnLoad(new ClusterScenario(line.Name, line.Callers, caller => _ => line.Send(own[caller % count]))))];
             List<LoadOutcome[]> rounds = [];
             while (rounds.Count < WarmUpRounds + Rounds)
             {

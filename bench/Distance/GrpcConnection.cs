@@ -15,7 +15,7 @@ internal sealed class GrpcConnection : IStoreConnection
 
     public GrpcConnection(string endpoint)
     {
-        _channel = Callers.OpenChannel(endpoint);
+        _channel = LoadCallers.OpenChannel(endpoint);
         _store = new KV.KVClient(_channel);
     }
 

@@ -26,16 +26,16 @@ internal static class Catalog
     /// <summary>The workloads that users of etcd's API run in addition to small puts, with TLS. The same client generates the load for both systems.</summary>
     private static readonly (string Label, LoadCase Load)[] Workloads =
     [
-        ("puts, gRPC, 1,000 callers", new(Api.GrpcTls, Operation.Crowd, 1000)),
-        ("events to 1,000 watchers on ten streams", new(Api.GrpcTls, Operation.FanOut, 10)),
-        ("renewals of leases at the leader", new(Api.GrpcTls, Operation.Renew, 50)),
-        ("renewals of leases at a follower", new(Api.GrpcTls, Operation.Renew, 50) { IsAtFollower = true }),
-        ("opening and ending a watch", new(Api.GrpcTls, Operation.Subscribe, 10)),
-        ("paged list of 20,000 values of 4 KB", new(Api.GrpcTls, Operation.List, 1, ValueBytes: 4096)),
-        ("Kubernetes' update of 4 KB, watched", new(Api.GrpcTls, Operation.Update, 50, ValueBytes: 4096)),
-        ("gets of 10 KB", new(Api.GrpcTls, Operation.Get, 50, Keys: 500, ValueBytes: 10_000)),
-        ("gets of 256 KB", new(Api.GrpcTls, Operation.Get, 4, Keys: 20, ValueBytes: 256_000)),
-        ("a page among a million keys", new(Api.GrpcTls, Operation.Seek, 1, Keys: 1_000_000, ValueBytes: 100)),
+        ("puts, gRPC, 1,000 callers", new(Api.GrpcTls, LoadOperation.Crowd, 1000)),
+        ("events to 1,000 watchers on ten streams", new(Api.GrpcTls, LoadOperation.FanOut, 10)),
+        ("renewals of leases at the leader", new(Api.GrpcTls, LoadOperation.Renew, 50)),
+        ("renewals of leases at a follower", new(Api.GrpcTls, LoadOperation.Renew, 50) { IsAtFollower = true }),
+        ("opening and ending a watch", new(Api.GrpcTls, LoadOperation.Subscribe, 10)),
+        ("paged list of 20,000 values of 4 KB", new(Api.GrpcTls, LoadOperation.List, 1, ValueBytes: 4096)),
+        ("Kubernetes' update of 4 KB, watched", new(Api.GrpcTls, LoadOperation.Update, 50, ValueBytes: 4096)),
+        ("gets of 10 KB", new(Api.GrpcTls, LoadOperation.Get, 50, Keys: 500, ValueBytes: 10_000)),
+        ("gets of 256 KB", new(Api.GrpcTls, LoadOperation.Get, 4, Keys: 20, ValueBytes: 256_000)),
+        ("a page among a million keys", new(Api.GrpcTls, LoadOperation.Seek, 1, Keys: 1_000_000, ValueBytes: 100)),
     ];
 
     /// <summary>The load cases, in execution order. Puts by 100 callers come first on each cluster, because they give the JIT the most profile data.</summary>
@@ -43,15 +43,15 @@ internal static class Catalog
     [
         .. Puts(Api.MemFirst),
         .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
-        .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
-        .. Served(Api.Native), new(Api.Native, Operation.Page, 100),
-        new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
-        new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
-        new(Api.NativeTls, Operation.Put, 100),
-        new(Api.Native, Operation.Put, 100, Keys: 100_000), new(Api.Native, Operation.Put, 100, Keys: 1_000_000),
-        .. Workloads.Select(workload => workload.Load), new(Api.Service, Operation.Order, 100),
-        .. Served(Api.Etcd), new(Api.EtcdTls, Operation.Put, 100), .. Workloads.Select(workload => AtEtcd(workload.Load)),
-        new(Api.DotNext, Operation.Put, 100), new(Api.DotNext, Operation.Put, 1),
+        .. Enum.GetValues<LoadOperation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
+        .. Served(Api.Native), new(Api.Native, LoadOperation.Page, 100),
+        new(Api.Http, LoadOperation.Put, 100), new(Api.Http, LoadOperation.Read, 100),
+        new(Api.Grpc, LoadOperation.Put, 100), new(Api.Grpc, LoadOperation.Read, 100),
+        new(Api.NativeTls, LoadOperation.Put, 100),
+        new(Api.Native, LoadOperation.Put, 100, Keys: 100_000), new(Api.Native, LoadOperation.Put, 100, Keys: 1_000_000),
+        .. Workloads.Select(workload => workload.Load), new(Api.Service, LoadOperation.Order, 100),
+        .. Served(Api.Etcd), new(Api.EtcdTls, LoadOperation.Put, 100), .. Workloads.Select(workload => AtEtcd(workload.Load)),
+        new(Api.DotNext, LoadOperation.Put, 100), new(Api.DotNext, LoadOperation.Put, 1),
     ];
 
     /// <summary>The cases without load. Each exists for etcd and for DEngine.</summary>
@@ -163,10 +163,10 @@ internal static class Catalog
 
     private static LoadCase AtEtcd(LoadCase workload) => workload with { Api = Api.EtcdTls };
 
-    private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 100), new(api, Operation.Put, 1000), new(api, Operation.Put, 1)];
+    private static LoadCase[] Puts(Api api) => [new(api, LoadOperation.Put, 100), new(api, LoadOperation.Put, 1000), new(api, LoadOperation.Put, 1)];
 
     private static LoadCase[] Served(Api api) =>
-        [.. Puts(api), new(api, Operation.Paced, 100), .. Reads(api), new(api, Operation.Txn, 100), new(api, Operation.Event, 1), new(api, Operation.Watches, 100)];
+        [.. Puts(api), new(api, LoadOperation.Paced, 100), .. Reads(api), new(api, LoadOperation.Txn, 100), new(api, LoadOperation.Event, 1), new(api, LoadOperation.Watches, 100)];
 
-    private static LoadCase[] Reads(Api api) => [new(api, Operation.Read, 100), new(api, Operation.Read, 1)];
+    private static LoadCase[] Reads(Api api) => [new(api, LoadOperation.Read, 100), new(api, LoadOperation.Read, 1)];
 }

@@ -3,7 +3,7 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd;
 
-/// <summary>The command line of <see cref="EtcdCommand"/>.</summary>
+/// <summary>The command line of <see cref="EtcdBenchCommand"/>.</summary>
 /// <param name="Builds">The builds to compare. Each runs all of DEngine's cases.</param>
 /// <param name="Output">The directory for the results.</param>
 /// <param name="Data">

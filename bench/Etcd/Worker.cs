@@ -13,7 +13,7 @@ namespace DEngine.Bench.Etcd;
 /// <param name="IdleWatches">Where to open the idle watches. If they are already open, they are checked.</param>
 internal sealed record WorkerRequest(LoadRequest? Load = null, uint? TransferTo = null, LoadRequest? IdleWatches = null);
 
-internal sealed record Reply(bool Leads, LoadOutcome? Outcome, TimeSpan? PauseTime = null);
+internal sealed record WorkerReply(bool Leads, LoadOutcome? Outcome, TimeSpan? PauseTime = null);
 
 /// <summary>
 /// A child process of the benchmark, which is either the load generator or an embedded node with its callers. It runs on the libraries of one build. It
@@ -48,12 +48,12 @@ internal static class Worker
         return new ServerProcess(start, endpoint, answers: true);
     }
 
-    public static async Task<Reply> AskAsync(this ServerProcess worker, WorkerRequest order, CancellationToken cancellationToken)
+    public static async Task<WorkerReply> AskAsync(this ServerProcess worker, WorkerRequest order, CancellationToken cancellationToken)
     {
         try
         {
             string reply = await worker.AskAsync(JsonSerializer.Serialize(order), cancellationToken).WaitAsync(Patience, cancellationToken);
-            return JsonSerializer.Deserialize<Reply>(reply)!;
+            return JsonSerializer.Deserialize<WorkerReply>(reply)!;
         }
         catch (TimeoutException)
         {
@@ -70,17 +70,17 @@ internal static class Worker
         EngineServices? services = hasShop ? new() { StateMachines = { [Shop.Name] = () => new Shop() } } : null;
         using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath, services).GetAwaiter().GetResult();
         var loads = new LoadServer(
-            load => engine is null ? Callers.Connect(load.Case.Api, load.Endpoint, load.Case.Callers, load.Tls, load.Case.Keys) : Callers.Embedded(engine.Client),
+            load => engine is null ? LoadCallers.Connect(load.Case.Api, load.Endpoint, load.Case.Callers, load.Tls, load.Case.Keys) : LoadCallers.Embedded(engine.Client),
             engine?.Client);
         return Serve(order =>
         {
             if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
-            return new Reply(engine?.IsLeader ?? false, loads.Serve(order), GC.GetTotalPauseDuration());
+            return new WorkerReply(engine?.IsLeader ?? false, loads.Serve(order), GC.GetTotalPauseDuration());
         });
     }
 
     /// <summary>Serves requests on the main thread. Waiting for input on the thread pool would take a thread away from the load.</summary>
-    public static int Serve(Func<WorkerRequest, Reply> answer)
+    public static int Serve(Func<WorkerRequest, WorkerReply> answer)
     {
         while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<WorkerRequest>(line)!)));
         return 0;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace DEngine.Bench.Large;
 
 /// <summary>Writes and reads many keys as fast as a node accepts them.</summary>
-internal sealed class BulkLoad(StoreClient client, Ledger ledger)
+internal sealed class BulkLoad(LargeStoreClient client, WrittenKeys ledger)
 {
     /// <summary>The number of concurrent puts, which is one transaction for each writer.</summary>
     public const int PutsAtOnce = Writers * TransactionPuts;
@@ -14,7 +14,7 @@ internal sealed class BulkLoad(StoreClient client, Ledger ledger)
     private Random[] Randoms { get; init; } = [.. Enumerable.Range(1, Writers).Select(seed => new Random(seed))];
 
     /// <summary>Returns a load that continues the same sequence of keys over another connection.</summary>
-    public BulkLoad On(StoreClient other) => new(other, ledger) { Randoms = Randoms };
+    public BulkLoad On(LargeStoreClient other) => new(other, ledger) { Randoms = Randoms };
 
     /// <summary>Puts the keys from <paramref name="first"/> up to, but not including, <paramref name="end"/>, in order.</summary>
     public Task FillAsync(int first, int end, CancellationToken cancellationToken) => Parallel.ForEachAsync(

@@ -13,8 +13,8 @@ internal sealed class ClusterRun : IDisposable
     private readonly LargeOptions _options;
     private readonly DirectoryInfo _data;
     private readonly NodeGroup _group;
-    private readonly Ledger _ledger;
-    private readonly StoreClient _client;
+    private readonly WrittenKeys _ledger;
+    private readonly LargeStoreClient _client;
     private readonly PacedLoad _load;
     private readonly StepTable _steps;
     private readonly OperatedCluster _cluster;
@@ -27,8 +27,8 @@ internal sealed class ClusterRun : IDisposable
         _options = options;
         _data = data;
         _group = new NodeGroup(options.Server, data, Nodes) { Patience = Patience };
-        _ledger = Ledger.OfLargeValues(options.DataMb);
-        _client = new StoreClient(_group.Endpoints[Leader]);
+        _ledger = WrittenKeys.OfLargeValues(options.DataMb);
+        _client = new LargeStoreClient(_group.Endpoints[Leader]);
         _load = new PacedLoad(_client, _ledger, options.PutsPerSecond);
         _steps = new StepTable(_load);
         _cluster = new OperatedCluster(options.Server, _group, _steps, "node");
@@ -68,7 +68,7 @@ internal sealed class ClusterRun : IDisposable
             _term = (await _cluster.ViewAsync(Leader, cancellationToken)).Term;
         });
         await StepAsync($"fill {_ledger.Keys:N0} keys", FillAsync, cancellationToken);
-        Ledger saved = await UnderLoadAsync(OperateAsync, cancellationToken);
+        WrittenKeys saved = await UnderLoadAsync(OperateAsync, cancellationToken);
         for (int node = 0; node < Nodes; node++)
             await StepAsync($"verify every key on node {node + 1}", stop => _cluster.VerifyAsync(node, _ledger, stop), cancellationToken);
 
@@ -89,11 +89,11 @@ internal sealed class ClusterRun : IDisposable
     }
 
     /// <summary>Runs the work under steady writes. A failure of the writes cancels the work, and vice versa.</summary>
-    private async Task<Ledger> UnderLoadAsync(Func<CancellationToken, Task<Ledger>> work, CancellationToken cancellationToken)
+    private async Task<WrittenKeys> UnderLoadAsync(Func<CancellationToken, Task<WrittenKeys>> work, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task writing = _load.RunAsync(stop.Token);
-        Task<Ledger> working = work(stop.Token);
+        Task<WrittenKeys> working = work(stop.Token);
         if (!(await Task.WhenAny(writing, working)).IsCompletedSuccessfully) await stop.CancelAsync();
         _load.Stop();
         await Task.WhenAll(writing, working);
@@ -102,7 +102,7 @@ internal sealed class ClusterRun : IDisposable
     }
 
     /// <summary>Performs the operator's steps, and returns the versions that the backup may contain.</summary>
-    private async Task<Ledger> OperateAsync(CancellationToken cancellationToken)
+    private async Task<WrittenKeys> OperateAsync(CancellationToken cancellationToken)
     {
         await StepAsync("steady writes", stop => Task.Delay(Undisturbed, stop), cancellationToken);
         await StepAsync($"node {Away + 1} is killed and stays away", KillAsync, cancellationToken);
@@ -142,7 +142,7 @@ internal sealed class ClusterRun : IDisposable
         if (_cluster.TransfersTo(Replaced) == transfers) _hasSeenNoTransfer = true;
     }
 
-    private async Task RestoreAsync(Ledger saved, CancellationToken cancellationToken)
+    private async Task RestoreAsync(WrittenKeys saved, CancellationToken cancellationToken)
     {
         using var group = new NodeGroup(_options.Server, _data, 1) { Patience = Patience };
         using var restored = new OperatedCluster(_options.Server, group, _steps, "restored node");

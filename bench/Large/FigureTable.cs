@@ -76,7 +76,7 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
 
     private Estimate? SelfRatioOf(NodeFigure figure) => RatioOf(figure, Of(builds.Reference.Twin()), Of(builds.Reference));
 
-    private Comparison? Compare(NodeFigure figure, Build build) => RatioOf(figure, Of(build), Of(builds.Reference), Of(builds.Reference.Twin())) is { } ratio
-        ? new Comparison(ratio, SelfRatioOf(figure), LowerIsBetter: !IsRate(figure))
+    private SampleComparison? Compare(NodeFigure figure, Build build) => RatioOf(figure, Of(build), Of(builds.Reference), Of(builds.Reference.Twin())) is { } ratio
+        ? new SampleComparison(ratio, SelfRatioOf(figure), LowerIsBetter: !IsRate(figure))
         : null;
 }

@@ -24,13 +24,13 @@ internal static class KeyMemoryRun
     {
         Console.WriteLine($"{figures.Name}: filling a new node with {keys:N0} keys with values of {Records.SmallValueBytes} bytes");
         using var group = new NodeGroup(product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
-        var ledger = Ledger.OfKeys(keys, Records.SmallValueBytes);
+        var ledger = WrittenKeys.OfKeys(keys, Records.SmallValueBytes);
         if (await Failures.OfAsync(group, MeasureAsync, cancellationToken) is { } failure)
             figures.Failures.Add($"the run with small values ended at {ledger.StoredKeys:N0} keys. {failure}");
 
         async Task MeasureAsync()
         {
-            await StoreClient.StartAndReadAsync(group, cancellationToken);
+            await LargeStoreClient.StartAndReadAsync(group, cancellationToken);
             (long Running, long Restarted) few = await GrowAsync(group, ledger, 0, Few(keys), cancellationToken);
             (long Running, long Restarted) many = await GrowAsync(group, ledger, Few(keys), keys, cancellationToken);
             double added = keys - Few(keys);
@@ -39,9 +39,9 @@ internal static class KeyMemoryRun
         }
     }
 
-    private static async Task<(long Running, long Restarted)> GrowAsync(NodeGroup group, Ledger ledger, int first, int end, CancellationToken cancellationToken)
+    private static async Task<(long Running, long Restarted)> GrowAsync(NodeGroup group, WrittenKeys ledger, int first, int end, CancellationToken cancellationToken)
     {
-        using (var client = new StoreClient(group.Endpoints[0]))
+        using (var client = new LargeStoreClient(group.Endpoints[0]))
         {
             await new BulkLoad(client, ledger).FillAsync(first, end, cancellationToken);
             await client.CompactAsync(cancellationToken);
@@ -49,7 +49,7 @@ internal static class KeyMemoryRun
 
         long running = await MemoryAtRestAsync(group, cancellationToken);
         group.Kill(0);
-        await StoreClient.StartAndReadAsync(group, cancellationToken);
+        await LargeStoreClient.StartAndReadAsync(group, cancellationToken);
         return (running, await MemoryAtRestAsync(group, cancellationToken));
     }
 

@@ -28,7 +28,7 @@ internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, St
             if (_watched.Add(process)) steps.Watch($"{label} {node + 1}", process);
         }
 
-        return StoreClient.StartAndReadAsync(group, cancellationToken);
+        return LargeStoreClient.StartAndReadAsync(group, cancellationToken);
     }
 
     /// <summary>Runs <c>dengine</c> under the nodes' heap limit.</summary>
@@ -61,10 +61,10 @@ internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, St
         .SelectMany(File.ReadLines)
         .Count(line => line.Contains("Received a snapshot", StringComparison.Ordinal));
 
-    public async Task VerifyAsync(int node, Ledger ledger, CancellationToken cancellationToken)
+    public async Task VerifyAsync(int node, WrittenKeys ledger, CancellationToken cancellationToken)
     {
         await CatchUpAsync(node, cancellationToken);
-        using var client = new StoreClient(group.Endpoints[node]);
+        using var client = new LargeStoreClient(group.Endpoints[node]);
         await new BulkLoad(client, ledger).VerifyAsync(cancellationToken);
     }
 

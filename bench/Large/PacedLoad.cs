@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace DEngine.Bench.Large;
 
 /// <summary>Sends individual puts of random keys at a steady rate, and records each in the ledger. A writer that was delayed catches up afterward.</summary>
-internal sealed class PacedLoad(StoreClient client, Ledger ledger, int putsPerSecond)
+internal sealed class PacedLoad(LargeStoreClient client, WrittenKeys ledger, int putsPerSecond)
 {
     private const int Writers = 16;
 

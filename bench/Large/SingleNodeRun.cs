@@ -11,11 +11,11 @@ namespace DEngine.Bench.Large;
 internal sealed class SingleNodeRun : IDisposable
 {
     private readonly NodeGroup _group;
-    private readonly Ledger _ledger;
+    private readonly WrittenKeys _ledger;
     private readonly NodeFigures _figures;
     private readonly PeakMeter _disk;
     private readonly List<(int Puts, TimeSpan Took, TimeSpan Processor)> _turns = [];
-    private StoreClient _client;
+    private LargeStoreClient _client;
     private BulkLoad _load;
     private PeakMeter? _memory;
 
@@ -23,9 +23,9 @@ internal sealed class SingleNodeRun : IDisposable
     {
         _figures = figures;
         _group = new NodeGroup(figures.Product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
-        _ledger = Ledger.OfLargeValues(dataMb);
+        _ledger = WrittenKeys.OfLargeValues(dataMb);
         _disk = PeakMeter.OfDisk(_group.Root);
-        _client = new StoreClient(_group.Endpoints[0]);
+        _client = new LargeStoreClient(_group.Endpoints[0]);
         _load = new BulkLoad(_client, _ledger);
     }
 
@@ -113,12 +113,12 @@ internal sealed class SingleNodeRun : IDisposable
         _group.Kill(0);
         _memory?.Dispose();
         _client.Dispose();
-        _client = new StoreClient(_group.Endpoints[0]);
+        _client = new LargeStoreClient(_group.Endpoints[0]);
         _load = _load.On(_client);
         long begun = Stopwatch.GetTimestamp();
         _group.Launch();
         _memory = PeakMeter.OfMemory(_group.Nodes[0].Id);
-        await StoreClient.StartAndReadAsync(_group, cancellationToken);
+        await LargeStoreClient.StartAndReadAsync(_group, cancellationToken);
         return Stopwatch.GetElapsedTime(begun);
     }
 

@@ -24,8 +24,8 @@ internal sealed record CaseResult(LibraryCase Case, IReadOnlyList<Dictionary<Lib
     public IEnumerable<LibrarySystem> Systems => Rounds[0].Keys.Order();
 
     /// <summary>The current build's rate compared with the release's, or null unless both ran.</summary>
-    public Comparison? Verdict => Ratio(Rate, LibrarySystem.Today, LibrarySystem.Release) is { } ratio
-        ? new Comparison(ratio, Ratio(Rate, LibrarySystem.Twin, LibrarySystem.Release), LowerIsBetter: false)
+    public SampleComparison? Verdict => Ratio(Rate, LibrarySystem.Today, LibrarySystem.Release) is { } ratio
+        ? new SampleComparison(ratio, Ratio(Rate, LibrarySystem.Twin, LibrarySystem.Release), LowerIsBetter: false)
         : null;
 
     public double ValueOf(Func<IEnumerable<TurnResult>, double> figure, LibrarySystem system) => figure(Rounds.Select(round => round[system]));

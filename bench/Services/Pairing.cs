@@ -15,7 +15,7 @@ internal static class Pairing
     /// </summary>
     public static Func<Task<double>> RateOf(Func<int, Request> requestOf)
     {
-        var load = new TurnLoad(new Scenario("", Callers, requestOf));
+        var load = new TurnLoad(new ClusterScenario("", Callers, requestOf));
         return async () => await load.RunAsync(RequestsPerTurn) is var turn && turn.Failed == 0
             ? RequestsPerTurn / turn.Seconds
             : throw new IOException($"{turn.Failed} requests have failed: {turn.Error}");

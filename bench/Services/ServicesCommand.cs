@@ -56,7 +56,7 @@ internal static class ServicesCommand
 
     private static async Task<string[]> CompareWithPutsAsync(EmbeddedCluster cluster, CancellationToken cancellationToken)
     {
-        DEngineClient[] clients = [.. Enumerable.Range(0, Connections).Select(_ => Callers.OpenClient(cluster.Engines[0].Options.Cluster.ListenAddress))];
+        DEngineClient[] clients = [.. Enumerable.Range(0, Connections).Select(_ => LoadCallers.OpenClient(cluster.Engines[0].Options.Cluster.ListenAddress))];
         try
         {
             return await Pairing.CompareAsync(

@@ -2,7 +2,7 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Checking;
 
-internal enum StepKind : byte
+internal enum HistoryStepKind : byte
 {
     Read,
     Write,
@@ -20,10 +20,10 @@ internal enum StepKind : byte
 /// <param name="Invoke">The position of the invocation among all events of the history.</param>
 /// <param name="Complete">The position of the completion among all events, or int.MaxValue if the operation is open.</param>
 /// <param name="Source">The operation from which the step was created.</param>
-internal readonly record struct SearchStep(StepKind Kind, int First, int Second, int Class, int Invoke, int Complete, Operation Source)
+internal readonly record struct SearchStep(HistoryStepKind Kind, int First, int Second, int Class, int Invoke, int Complete, Operation Source)
 {
     /// <summary>The state after the step. Not valid for an append, whose result depends on the previous state.</summary>
-    public int Result => Kind == StepKind.Cas ? Second : First;
+    public int Result => Kind == HistoryStepKind.Cas ? Second : First;
 }
 
 /// <summary>
@@ -60,7 +60,7 @@ internal sealed class KeyProblem
     {
         bool hasAppends = operations.Any(o => o.Function == HistoryFunction.Append && o.Outcome != OperationResult.Fail);
         var values = new ValueTable(hasAppends);
-        var classes = new Dictionary<(StepKind, int, int), int>();
+        var classes = new Dictionary<(HistoryStepKind, int, int), int>();
         var required = new List<SearchStep>(operations.Count);
         var optional = new List<SearchStep>();
         foreach (Operation operation in operations)
@@ -80,21 +80,21 @@ internal sealed class KeyProblem
         return new KeyProblem(required, optional, values, hasAppends, classes.Count);
     }
 
-    private static SearchStep Compile(Operation operation, ValueTable values, Dictionary<(StepKind, int, int), int> classes, bool open)
+    private static SearchStep Compile(Operation operation, ValueTable values, Dictionary<(HistoryStepKind, int, int), int> classes, bool open)
     {
-        (StepKind kind, int first, int second) = operation.Function switch
+        (HistoryStepKind kind, int first, int second) = operation.Function switch
         {
-            HistoryFunction.Read => (StepKind.Read, values.Intern(operation.Value), 0),
-            HistoryFunction.Write => (StepKind.Write, values.Intern(operation.Value), 0),
-            HistoryFunction.Delete => (StepKind.Write, ValueTable.Absent, 0),
-            HistoryFunction.Cas => (StepKind.Cas, values.Intern(operation.Value), values.Intern(operation.NewValue)),
-            HistoryFunction.Append => (StepKind.Append, values.InternText(operation.Value.Text), 0),
+            HistoryFunction.Read => (HistoryStepKind.Read, values.Intern(operation.Value), 0),
+            HistoryFunction.Write => (HistoryStepKind.Write, values.Intern(operation.Value), 0),
+            HistoryFunction.Delete => (HistoryStepKind.Write, ValueTable.Absent, 0),
+            HistoryFunction.Cas => (HistoryStepKind.Cas, values.Intern(operation.Value), values.Intern(operation.NewValue)),
+            HistoryFunction.Append => (HistoryStepKind.Append, values.InternText(operation.Value.Text), 0),
             _ => throw new InvalidOperationException($"no such function: {operation.Function}"),
         };
 
         // A compare-and-set that writes the value that it expects is equivalent to a read.
-        if (kind == StepKind.Cas && first == second)
-            (kind, second) = (StepKind.Read, 0);
+        if (kind == HistoryStepKind.Cas && first == second)
+            (kind, second) = (HistoryStepKind.Read, 0);
         if (!classes.TryGetValue((kind, first, second), out int @class))
         {
             @class = classes.Count;
@@ -113,11 +113,11 @@ internal sealed class KeyProblem
     // repeats. The result of an optional append depends on where it is placed, so the search decides about it (see IsUseful).
     private static void DropUnobserved(List<SearchStep> required, List<SearchStep> optional, ValueTable values, bool hasAppends)
     {
-        optional.RemoveAll(s => s.Kind == StepKind.Read);
+        optional.RemoveAll(s => s.Kind == HistoryStepKind.Read);
         bool[] byRequired = new bool[values.Count];
         foreach (SearchStep step in required)
         {
-            if (step.Kind is StepKind.Read or StepKind.Cas)
+            if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
                 byRequired[step.First] = true;
         }
 
@@ -129,7 +129,7 @@ internal sealed class KeyProblem
             observed = (bool[])byRequired.Clone();
             foreach (SearchStep step in optional)
             {
-                if (step.Kind == StepKind.Cas)
+                if (step.Kind == HistoryStepKind.Cas)
                     observed[step.First] = true;
             }
 
@@ -140,6 +140,6 @@ internal sealed class KeyProblem
 
         values.Freeze(observed);
         if (hasAppends)
-            optional.RemoveAll(s => s.Kind != StepKind.Append && !values.IsUseful(s.Result));
+            optional.RemoveAll(s => s.Kind != HistoryStepKind.Append && !values.IsUseful(s.Result));
     }
 }

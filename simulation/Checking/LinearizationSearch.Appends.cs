@@ -16,14 +16,14 @@ internal sealed partial class LinearizationSearch
         _lookouts = new ObserverCounts(_values);
         foreach (SearchStep step in _required)
         {
-            if (step.Kind is StepKind.Read or StepKind.Cas)
+            if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
                 _lookouts.Add(step.First, 1);
         }
 
         // An optional compare-and-set can be placed at any later point, so it always counts as a possible observer.
         foreach (SearchStep step in _optional)
         {
-            if (step.Kind == StepKind.Cas)
+            if (step.Kind == HistoryStepKind.Cas)
                 _lookouts.Add(step.First, 1);
         }
 
@@ -31,12 +31,12 @@ internal sealed partial class LinearizationSearch
         Array.Fill(_classOfText, -1);
         foreach (SearchStep step in _required.Concat(_optional))
         {
-            if (step.Kind == StepKind.Append)
+            if (step.Kind == HistoryStepKind.Append)
                 _classOfText[step.First] = step.Class;
         }
     }
 
-    private int ResultWithAppends(in SearchStep step) => Living(step.Kind == StepKind.Append ? _values.Append(_state, step.First) : step.Result);
+    private int ResultWithAppends(in SearchStep step) => Living(step.Kind == HistoryStepKind.Append ? _values.Append(_state, step.First) : step.Result);
 
     private int Living(int state) => _lookouts!.AnyFor(state) ? state : ValueTable.Dead;
 
@@ -46,7 +46,7 @@ internal sealed partial class LinearizationSearch
         for (int entry = _next[_head]; !IsCompletion(entry); entry = _next[entry])
         {
             int index = entry >> 1;
-            if (_required[index].Kind == StepKind.Read && (_target < 0 || _required[index].Complete < _required[_target].Complete))
+            if (_required[index].Kind == HistoryStepKind.Read && (_target < 0 || _required[index].Complete < _required[_target].Complete))
                 _target = index;
         }
     }
@@ -61,7 +61,7 @@ internal sealed partial class LinearizationSearch
         for (int entry = _next[_head]; !IsCompletion(entry); entry = _next[entry])
         {
             int index = entry >> 1;
-            if (index != _target && _required[index].Kind == StepKind.Read && !StaysPossible(moved, result, index))
+            if (index != _target && _required[index].Kind == HistoryStepKind.Read && !StaysPossible(moved, result, index))
                 return false;
         }
 
@@ -79,7 +79,7 @@ internal sealed partial class LinearizationSearch
             if (IsCompletion(entry) || entry >> 1 == moved)
                 continue;
             ref readonly SearchStep step = ref _required[entry >> 1];
-            if (step.Kind is StepKind.Write or StepKind.Cas && GrowsInto(moved, step.Result, observed, deadline))
+            if (step.Kind is HistoryStepKind.Write or HistoryStepKind.Cas && GrowsInto(moved, step.Result, observed, deadline))
                 return true;
         }
 
@@ -129,7 +129,7 @@ internal sealed partial class LinearizationSearch
             foreach (int @class in _classesByResult[0])
             {
                 ref readonly SearchStep step = ref _optional[_optionalClasses[@class][0]];
-                if (step.Kind != StepKind.Append && _values.CanGrowInto(step.Result, observed))
+                if (step.Kind != HistoryStepKind.Append && _values.CanGrowInto(step.Result, observed))
                     found.Add(@class);
             }
 
@@ -148,9 +148,9 @@ internal sealed partial class LinearizationSearch
         for (int entry = _next[_head]; entry != _tail; entry = _next[entry])
         {
             ref readonly SearchStep step = ref _required[entry >> 1];
-            if (IsCompletion(entry) && step.Kind is StepKind.Write or StepKind.Cas)
+            if (IsCompletion(entry) && step.Kind is HistoryStepKind.Write or HistoryStepKind.Cas)
                 return false;
-            if (step.Kind is StepKind.Read or StepKind.Cas && _values.CanGrowInto(state, step.First))
+            if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas && _values.CanGrowInto(state, step.First))
                 return true;
         }
 
@@ -169,7 +169,7 @@ internal sealed partial class LinearizationSearch
             if (NextUnused(@class, firstCompletion) is not { } index)
                 continue;
             ref readonly SearchStep step = ref _optional[index];
-            if (step.Kind == StepKind.Cas && step.First != _state)
+            if (step.Kind == HistoryStepKind.Cas && step.First != _state)
                 continue;
             int result = ResultWithAppends(step);
             if (result == _state || result == ValueTable.Dead || !MayBeSeen(result) || !MayReach(~index, result))

@@ -70,7 +70,7 @@ internal sealed partial class LinearizationSearch
         for (int entry = _next[_head]; entry != _tail && !IsCompletion(entry); entry = _next[entry])
         {
             int step = entry >> 1;
-            if (_required[step].Kind == StepKind.Read && _required[step].First == _state)
+            if (_required[step].Kind == HistoryStepKind.Read && _required[step].First == _state)
                 Place(step, _state);
         }
     }
@@ -108,10 +108,10 @@ internal sealed partial class LinearizationSearch
         for (; !IsCompletion(entry); entry = _next[entry])
         {
             ref readonly SearchStep step = ref _required[entry >> 1];
-            if (HasAppends || step.Kind is not (StepKind.Read or StepKind.Cas) || step.First == _state)
+            if (HasAppends || step.Kind is not (HistoryStepKind.Read or HistoryStepKind.Cas) || step.First == _state)
                 continue;
             Want(step.First, step.Complete);
-            if (step.Kind == StepKind.Read)
+            if (step.Kind == HistoryStepKind.Read)
                 _wanting[step.First]++;
         }
 
@@ -138,7 +138,7 @@ internal sealed partial class LinearizationSearch
         for (int entry = _next[_head]; !IsCompletion(entry); entry = _next[entry])
         {
             ref readonly SearchStep step = ref _required[entry >> 1];
-            if (step.Kind == StepKind.Write && _needs[step.First] == _wanting[step.First])
+            if (step.Kind == HistoryStepKind.Write && _needs[step.First] == _wanting[step.First])
             {
                 move = new Move(entry >> 1, step.First, step.Class, step.Complete);
                 return true;
@@ -151,7 +151,7 @@ internal sealed partial class LinearizationSearch
     private void TryRequired(int index, int start)
     {
         ref readonly SearchStep step = ref _required[index];
-        if (step.Kind == StepKind.Read || (step.Kind == StepKind.Cas && step.First != _state))
+        if (step.Kind == HistoryStepKind.Read || (step.Kind == HistoryStepKind.Cas && step.First != _state))
             return;
         int result = HasAppends ? ResultWithAppends(step) : step.Result;
         bool stays = HasAppends ? MayReach(index, result) : MayLeave(step, result);
@@ -181,7 +181,7 @@ internal sealed partial class LinearizationSearch
     // R4.
     private bool MayLeave(in SearchStep step, int result)
     {
-        int needs = _needs[_state] - (step.Kind == StepKind.Cas ? 1 : 0);
+        int needs = _needs[_state] - (step.Kind == HistoryStepKind.Cas ? 1 : 0);
         return result == _state || needs == 0 || _producers[_state] > 0;
     }
 
@@ -200,8 +200,8 @@ internal sealed partial class LinearizationSearch
                 if (NextUnused(@class, firstCompletion) is not { } index)
                     continue;
                 ref readonly SearchStep step = ref _optional[index];
-                bool enabled = step.Kind == StepKind.Write || step.First == _state;
-                if (enabled && MayLeave(step with { Kind = StepKind.Write }, wanted))
+                bool enabled = step.Kind == HistoryStepKind.Write || step.First == _state;
+                if (enabled && MayLeave(step with { Kind = HistoryStepKind.Write }, wanted))
                     _moves.Add(new Move(~index, wanted, @class, _wantedBy[wanted]));
                 else if (!enabled)
                     Want(step.First, _wantedBy[wanted]);
@@ -235,14 +235,14 @@ internal sealed partial class LinearizationSearch
     {
         if (HasAppends)
         {
-            if (step.Kind is StepKind.Read or StepKind.Cas)
+            if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
                 _lookouts!.Add(step.First, by);
             return;
         }
 
-        if (step.Kind is StepKind.Read or StepKind.Cas)
+        if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
             _needs[step.First] += by;
-        if (step.Kind is StepKind.Write or StepKind.Cas)
+        if (step.Kind is HistoryStepKind.Write or HistoryStepKind.Cas)
             _producers[step.Result] += by;
     }
 
@@ -260,7 +260,7 @@ internal sealed partial class LinearizationSearch
         int[] needs = new int[_values.Count];
         foreach (SearchStep step in _required.Concat(_optional))
         {
-            if (step.Kind is StepKind.Write or StepKind.Cas)
+            if (step.Kind is HistoryStepKind.Write or HistoryStepKind.Cas)
             {
                 producers[step.Result]++;
             }
@@ -268,11 +268,11 @@ internal sealed partial class LinearizationSearch
 
         foreach (SearchStep step in _required)
         {
-            if (step.Kind is StepKind.Read or StepKind.Cas)
+            if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
                 needs[step.First]++;
         }
 
-        _optionalCas = _optional.Count(s => s.Kind == StepKind.Cas);
+        _optionalCas = _optional.Count(s => s.Kind == HistoryStepKind.Cas);
         return (producers, needs);
     }
 
@@ -308,7 +308,7 @@ internal sealed partial class LinearizationSearch
         int last = -1;
         for (int i = required.Length - 1; i >= 0; i--)
         {
-            if (required[i].Kind == StepKind.Read)
+            if (required[i].Kind == HistoryStepKind.Read)
                 last = i;
             next[i] = last;
         }

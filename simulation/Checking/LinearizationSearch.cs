@@ -264,7 +264,7 @@ internal sealed partial class LinearizationSearch
         for (int i = 0; i < required.Length; i++)
         {
             bool quiescent = completed < required[i].Invoke;
-            cuts[i] = i > 0 && quiescent && lastAlone && required[i - 1].Kind != StepKind.Append && firstOptional > required[i].Invoke;
+            cuts[i] = i > 0 && quiescent && lastAlone && required[i - 1].Kind != HistoryStepKind.Append && firstOptional > required[i].Invoke;
             lastAlone = quiescent;
             completed = Math.Max(completed, required[i].Complete);
         }

@@ -22,7 +22,7 @@ internal static class SimulatorCommand
             ScenarioCommand.Create(),
             ReportCommand.Create(),
             ShrinkCommand.Create(),
-            CheckCommand.Create(input),
+            CheckHistoryCommand.Create(input),
         };
         HelpAliases.RemoveSlashes(root, args);
         ParseResult parsed = root.Parse(args);

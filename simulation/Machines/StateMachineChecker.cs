@@ -77,7 +77,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
 
     public BacklogChecker Backlog { get; private set; } = new();
 
-    public EventReader Reader { get; } = new();
+    public SimulatedEventReader Reader { get; } = new();
 
     /// <summary>Whether the cluster was started from a backup of another cluster.</summary>
     public bool IsRestored { get; private set; }

@@ -65,7 +65,7 @@ internal static class ReportData
         json.WriteEndObject();
     }
 
-    private static void WriteRows(Utf8JsonWriter json, IReadOnlyList<Row> rows)
+    private static void WriteRows(Utf8JsonWriter json, IReadOnlyList<ReportRow> rows)
     {
         json.WriteStartObject("rows");
         Write(json, "at", Differences(rows.Select(row => row.At.Ticks)));

@@ -54,4 +54,4 @@ internal enum RowKind : byte
 /// <param name="Kind">What happened.</param>
 /// <param name="Node">The position of the affected node, or -1 if there is none.</param>
 /// <param name="Subject">The zero-based index of the frame, step or operation, or -1 if there is none.</param>
-internal readonly record struct Row(TimeSpan At, RowKind Kind, int Node, int Subject);
+internal readonly record struct ReportRow(TimeSpan At, RowKind Kind, int Node, int Subject);

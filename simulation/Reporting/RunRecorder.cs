@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Reporting;
 /// </summary>
 internal sealed class RunRecorder : IWorldWatcher
 {
-    private readonly List<Row> _rows = [];
+    private readonly List<ReportRow> _rows = [];
     private readonly List<TrackedStep> _steps = [];
     private readonly NodeTrack[] _nodes;
     private int _arriving = -1;
@@ -24,7 +24,7 @@ internal sealed class RunRecorder : IWorldWatcher
 
     public RunPlan Plan { get; }
 
-    public IReadOnlyList<Row> Rows => _rows;
+    public IReadOnlyList<ReportRow> Rows => _rows;
 
     public IReadOnlyList<TrackedStep> Steps => _steps;
 
@@ -88,7 +88,7 @@ internal sealed class RunRecorder : IWorldWatcher
         }
     }
 
-    private void Add(TimeSpan now, RowKind kind, int node, int subject) => _rows.Add(new Row(now, kind, node, subject));
+    private void Add(TimeSpan now, RowKind kind, int node, int subject) => _rows.Add(new ReportRow(now, kind, node, subject));
 
     private static RowKind KindOf(EventKind happened) => happened switch
     {

@@ -110,7 +110,7 @@ internal sealed class ScenarioRun
     public ScenarioRun(Scenario scenario, IWorldWatcher? watcher)
     {
         _scenario = scenario;
-        var tally = new Tally(watcher);
+        var tally = new ScenarioTally(watcher);
         World = new SimulatedWorld(scenario.Plan, scenario.Script) { Watcher = tally };
         _scene = new Scene(World, tally);
         Effects = new EffectChecker(scenario, World, tally);

@@ -22,7 +22,7 @@ public sealed class StatisticsTests
         Estimate once = Estimate.OfMean([0.5])!;
 
         Assert.Null(once.Error);
-        Assert.Null(new Comparison(once, SelfRatio: null, LowerIsBetter: false).IsWorse);
+        Assert.Null(new SampleComparison(once, SelfRatio: null, LowerIsBetter: false).IsWorse);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class StatisticsTests
     [InlineData(0.85, true, 0.00, 0.00)]
     public void A_real_loss_is_called_worse_and_noise_is_not(double truth, bool lowerIsBetter, double shareMin, double shareMax)
     {
-        int worse = Enumerable.Range(0, Runs).Count(seed => new Comparison(RatioOfRun(seed, 24, truth), RatioOfRun(Runs + seed, 24, 1), lowerIsBetter).IsWorse is true);
+        int worse = Enumerable.Range(0, Runs).Count(seed => new SampleComparison(RatioOfRun(seed, 24, truth), RatioOfRun(Runs + seed, 24, 1), lowerIsBetter).IsWorse is true);
 
         Assert.InRange((double)worse / Runs, shareMin, shareMax);
     }
@@ -57,8 +57,8 @@ public sealed class StatisticsTests
     {
         var loss = new Estimate(0.85, 0.01, 24);
 
-        Assert.True(new Comparison(loss, new Estimate(1.01, 0.01, 24), LowerIsBetter: false).IsWorse);
-        Assert.False(new Comparison(loss, new Estimate(1.15, 0.01, 24), LowerIsBetter: false).IsWorse);
+        Assert.True(new SampleComparison(loss, new Estimate(1.01, 0.01, 24), LowerIsBetter: false).IsWorse);
+        Assert.False(new SampleComparison(loss, new Estimate(1.15, 0.01, 24), LowerIsBetter: false).IsWorse);
     }
 
     [Fact]

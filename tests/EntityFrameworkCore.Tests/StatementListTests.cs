@@ -56,7 +56,7 @@ public sealed class StatementListTests
         var create = new ScriptBuilder();
         create.StopIf("SELECT 1 FROM sqlite_schema WHERE name = 'accounts'");
         create.AddScript("CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance); INSERT INTO accounts VALUES (0, 0), (1, 0), (2, 0)");
-        Statement[] update = [new(StatementAction.Check, "UPDATE accounts SET balance = ?3 WHERE id = ?1 AND balance = ?2 RETURNING 1", [])];
+        SqlStatement[] update = [new(StatementAction.Check, "UPDATE accounts SET balance = ?3 WHERE id = ?1 AND balance = ?2 RETURNING 1", [])];
         var simulation = MachineSimulation.OfDatabase(
             new SimulatedDatabase(() => new EntityFrameworkDatabase()),
             (dice, client) =>

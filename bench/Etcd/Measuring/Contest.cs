@@ -69,7 +69,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         foreach (Entrant entrant in entrants) await FinishAsync(entrant, turns[entrant], cancellationToken);
     }
 
-    private static int RequestsAt(LoadCase load, double perSecond) => load.Operation == Operation.Paced
+    private static int RequestsAt(LoadCase load, double perSecond) => load.Operation == LoadOperation.Paced
         ? (int)(LoadCase.PacedPerSecond * Turns.Seconds)
         : Math.Max(RequestsPerCallerMin * load.Callers, (int)(perSecond * Turns.Seconds));
 
@@ -108,7 +108,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     {
         LoadCase load = entrant.Load;
         int keysEach = load.IsWorkload ? Fill.KeysOfRequest(load) : 1;
-        LoadCase puts = load.IsWorkload ? load with { Operation = Operation.Fill, Callers = Fill.Callers } : load with { Operation = Operation.Put, Callers = FillCallers };
+        LoadCase puts = load.IsWorkload ? load with { Operation = LoadOperation.Fill, Callers = Fill.Callers } : load with { Operation = LoadOperation.Put, Callers = FillCallers };
         Sample turn = await entrant.Cluster.TakeTurnAsync(puts, Math.Min(FillKeysPerTurn, load.Keys) / keysEach, firstKey / keysEach, cancellationToken);
         if (turn.Failed > 0) throw new IOException($"The cluster of {entrant.Cluster.Product.Label(subject.Name)} could not be filled. {turn.Error}");
     }
@@ -121,7 +121,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
             double bytes = await large.Cluster.ResidentBytesAsync(cancellationToken);
             if (entrants.FirstOrDefault(other => other.Load != large.Load && other.Cluster.Product.Build == large.Cluster.Product.Build) is not { } small) continue;
             bytes = (bytes - await small.Cluster.ResidentBytesAsync(cancellationToken)) / (large.Load.Keys - small.Load.Keys);
-            var figures = new Dictionary<string, double> { [Figure.BytesPerKey] = bytes - Callers.Keys.Bytes[0].Length - Callers.Keys.Value.Length };
+            var figures = new Dictionary<string, double> { [Figure.BytesPerKey] = bytes - LoadCallers.Keys.Bytes[0].Length - LoadCallers.Keys.Value.Length };
             results.Add(new Sample(large.Cluster.Product.Label(large.Load.Name), figures, OthersShare: 0) { Contest = subject.Name, Round = 1 });
         }
     }
@@ -162,6 +162,6 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
             charged[0] = charged[0].With(Figure.PauseUs, paused.TotalMicroseconds / requests);
         results.Add(charged);
         string history = !entrant.Load.IsOurs ? "" : await cluster.HasCompactedAsync(cancellationToken) ? ", history compacted" : ", history still growing";
-        Terminal.WriteProgress(results, charged, $"{requests:N0} requests, {left.TotalMilliseconds:0} ms of CPU left over{history}");
+        TerminalReport.WriteProgress(results, charged, $"{requests:N0} requests, {left.TotalMilliseconds:0} ms of CPU left over{history}");
     }
 }

@@ -35,16 +35,16 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     public static async Task<Sample> MeasureAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
         string leader = cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)];
-        await using DEngineClient client = Callers.OpenClient(leader);
-        await using Callers callers = Callers.Connect(Api.Native, leader, PacedCallers);
-        await new KeyValueTarget(client) { Keys = Callers.Keys }.FillAsync(cancellationToken);
-        return await new ExpiryCase(client).RunAsync(cluster, new Scenario(Catalog.Expiry, PacedCallers, callers.Put, LoadCase.UsualKeys), cancellationToken);
+        await using DEngineClient client = LoadCallers.OpenClient(leader);
+        await using LoadCallers callers = LoadCallers.Connect(Api.Native, leader, PacedCallers);
+        await new KeyValueTarget(client) { Keys = LoadCallers.Keys }.FillAsync(cancellationToken);
+        return await new ExpiryCase(client).RunAsync(cluster, new ClusterScenario(Catalog.Expiry, PacedCallers, callers.Put, LoadCase.UsualKeys), cancellationToken);
     }
 
-    private static Task<LoadResult> PaceAsync(Scenario puts, TimeSpan warmUp, CancellationToken cancellationToken) =>
+    private static Task<LoadResult> PaceAsync(ClusterScenario puts, TimeSpan warmUp, CancellationToken cancellationToken) =>
         new LoadGenerator(warmUp, Window, static () => []).RunPacedAsync(puts, PutsPerSecond, cancellationToken);
 
-    private async Task<Sample> RunAsync(NodeGroup cluster, Scenario puts, CancellationToken cancellationToken)
+    private async Task<Sample> RunAsync(NodeGroup cluster, ClusterScenario puts, CancellationToken cancellationToken)
     {
         var others = new OthersMeter(() => cluster.ProcessorTime + Linux.ProcessorTime(Environment.ProcessId));
         LoadResult without = await PaceAsync(puts, Rest, cancellationToken);
@@ -88,7 +88,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     private Task WriteAsync(int keys, Func<int, TimeSpan?> timeToLiveOf) => Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>
     {
         for (int key = writer; key < keys && timeToLiveOf(key) is { } timeToLive; key += Writers)
-            await client.PutAsync($"{Prefix}{key:D6}", Callers.Keys.Value, timeToLive);
+            await client.PutAsync($"{Prefix}{key:D6}", LoadCallers.Keys.Value, timeToLive);
     }));
 
     private async Task<long> CountAsync() => (await client.GetRangeAsync(KeyRange.Prefix(Prefix), new RangeOptions { CountOnly = true })).Count!.Value;

@@ -16,7 +16,7 @@ internal static class FreshCluster
     public static async Task<Sample> MeasureColdAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
         var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + node.ExactProcessorTime));
-        await using Callers callers = Callers.Connect(Api.Grpc, cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)], Writers);
+        await using LoadCallers callers = LoadCallers.Connect(Api.Grpc, cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)], Writers);
         await Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>
         {
             await callers.Put(writer)(writer);
@@ -39,7 +39,7 @@ internal static class FreshCluster
         for (int i = 0; i < times.Length; i++)
         {
             long begun = Stopwatch.GetTimestamp();
-            using (var get = new ServerProcess(cluster.Product.GetCommand(cluster.Root, leader, Callers.Keys.Texts[0]), "a get")) await get.WaitForSuccessAsync(cancellationToken);
+            using (var get = new ServerProcess(cluster.Product.GetCommand(cluster.Root, leader, LoadCallers.Keys.Texts[0]), "a get")) await get.WaitForSuccessAsync(cancellationToken);
             times[i] = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
         }
 

@@ -63,7 +63,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     private void Add(Sample sample, int round)
     {
         results.Add(sample with { Round = round });
-        Terminal.WriteProgress(results, [sample], $"round {round}");
+        TerminalReport.WriteProgress(results, [sample], $"round {round}");
     }
 
     /// <summary>Returns the products that run a case, in random order. etcd takes part in every case that DEngine does.</summary>
@@ -125,7 +125,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     {
         var others = new OthersMeter(() => Linux.FamilyTime);
         var times = new List<TimeSpan>();
-        using (var cluster = new NodeGroup(product, data, 3, Timeouts.Short))
+        using (var cluster = new NodeGroup(product, data, 3, BenchTimeouts.Short))
         {
             while (times.Count < Kills) times.Add(await KillLeaderAsync(cluster, cancellationToken));
         }
@@ -147,7 +147,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         return await WithCallersAsync(cluster, async callers =>
         {
             // A write through each node shows that the previously killed node is back, and leaves every caller connected.
-            foreach (Callers caller in callers) await ProbeAsync(cluster, [caller], cancellationToken);
+            foreach (LoadCallers caller in callers) await ProbeAsync(cluster, [caller], cancellationToken);
 
             // Wait for a random time, so that the kill falls anywhere between two heartbeats.
             await Task.Delay(Random.Shared.Next(300, 400), cancellationToken);
@@ -158,9 +158,9 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         });
     }
 
-    private static async Task<TimeSpan> WithCallersAsync(NodeGroup cluster, Func<Callers[], Task<TimeSpan>> use)
+    private static async Task<TimeSpan> WithCallersAsync(NodeGroup cluster, Func<LoadCallers[], Task<TimeSpan>> use)
     {
-        Callers[] callers = [.. cluster.Endpoints.Select(endpoint => Callers.Connect(cluster.Product.Api, endpoint, 1))];
+        LoadCallers[] callers = [.. cluster.Endpoints.Select(endpoint => LoadCallers.Connect(cluster.Product.Api, endpoint, 1))];
         try
         {
             return await use(callers);
@@ -175,7 +175,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     /// Returns the timestamp of the first acknowledged put. Puts are sent at a fixed interval without waiting for earlier ones, so the time includes no client
     /// timeout.
     /// </summary>
-    private static async Task<long> ProbeAsync(NodeGroup cluster, Callers[] callers, CancellationToken cancellationToken)
+    private static async Task<long> ProbeAsync(NodeGroup cluster, LoadCallers[] callers, CancellationToken cancellationToken)
     {
         var acknowledged = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         string lastError = "none was answered";

@@ -6,7 +6,7 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <summary>Executes load requests inside a <see cref="Worker"/>. Whatever it opens stays open until the process exits.</summary>
 /// <param name="connect">Creates the callers of a case.</param>
 /// <param name="embedded">The worker's own engine, if it has one.</param>
-internal sealed class LoadServer(Func<LoadRequest, Callers> connect, IKeyValueClient? embedded)
+internal sealed class LoadServer(Func<LoadRequest, LoadCallers> connect, IKeyValueClient? embedded)
 {
     private const int IdleWatches = 10_000;
 
@@ -34,7 +34,7 @@ internal sealed class LoadServer(Func<LoadRequest, Callers> connect, IKeyValueCl
     /// </summary>
     private static KeyRange IdleRange(int number)
     {
-        string name = $"{Callers.Keys.Texts[number * Callers.Keys.Texts.Length / IdleWatches]}/";
+        string name = $"{LoadCallers.Keys.Texts[number * LoadCallers.Keys.Texts.Length / IdleWatches]}/";
         return number % 2 == 0 ? KeyRange.Key(name) : KeyRange.Prefix(name);
     }
 

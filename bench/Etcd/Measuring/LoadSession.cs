@@ -14,28 +14,28 @@ internal interface ILoadSession : IAsyncDisposable
 /// <summary>A session of small puts, reads and transactions, which every API supports.</summary>
 internal sealed class LoadSession : ILoadSession
 {
-    private readonly Callers _callers;
+    private readonly LoadCallers _callers;
     private readonly TurnLoad _load;
     private readonly Watches? _watch;
     private readonly OpenPage? _page;
 
-    private LoadSession(LoadRequest order, Callers callers, Watches? watch)
+    private LoadSession(LoadRequest order, LoadCallers callers, Watches? watch)
     {
         (Case, _callers, _watch) = (order.Case, callers, watch);
-        _page = Case.Operation == Operation.Page ? new OpenPage(order.Endpoint) : null;
-        Func<int, Request> requestOf = Case.Operation switch { Operation.Txn => callers.Transact, Operation.Read => callers.Get, _ => callers.Put };
-        _load = new TurnLoad(new Scenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1)) { EffectOf = watch is null ? null : ArrivalAsync };
+        _page = Case.Operation == LoadOperation.Page ? new OpenPage(order.Endpoint) : null;
+        Func<int, Request> requestOf = Case.Operation switch { LoadOperation.Txn => callers.Transact, LoadOperation.Read => callers.Get, _ => callers.Put };
+        _load = new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1)) { EffectOf = watch is null ? null : ArrivalAsync };
     }
 
     public LoadCase Case { get; }
 
     /// <summary>Opens a session, which takes ownership of the callers.</summary>
-    public static async Task<LoadSession> OpenAsync(LoadRequest order, Callers callers) => new(
-        order, callers, order.Case.Operation == Operation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(Callers.Keys.Bytes[0])]) : null);
+    public static async Task<LoadSession> OpenAsync(LoadRequest order, LoadCallers callers) => new(
+        order, callers, order.Case.Operation == LoadOperation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(LoadCallers.Keys.Bytes[0])]) : null);
 
     public async Task<LoadOutcome> RunAsync(LoadRequest order)
     {
-        Task<LoadOutcome> turn = Case.Operation == Operation.Paced ? _load.RunPacedAsync(order.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(order.Requests, order.FirstKey);
+        Task<LoadOutcome> turn = Case.Operation == LoadOperation.Paced ? _load.RunPacedAsync(order.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(order.Requests, order.FirstKey);
         if (_page is not null) await _page.PollDuringAsync(turn);
         return await turn;
     }

@@ -27,9 +27,9 @@ internal sealed class LoadedCluster : IDisposable
     public LoadedCluster(Product product, Build client, LoadCase kind, DirectoryInfo data)
     {
         _kind = kind;
-        _group = new NodeGroup(product, data, 3, Timeouts.Long);
+        _group = new NodeGroup(product, data, 3, BenchTimeouts.Long);
         if (!kind.IsEmbedded) _generator = Worker.Start(client, configPath: null, "the load generator");
-        if (kind.Operation == Operation.Watches) _watcher = Worker.Start(client, configPath: null, "the idle watches");
+        if (kind.Operation == LoadOperation.Watches) _watcher = Worker.Start(client, configPath: null, "the idle watches");
     }
 
     public Product Product => _group.Product;
@@ -59,7 +59,7 @@ internal sealed class LoadedCluster : IDisposable
         var order = new WorkerRequest(OrderOf(load, requests) with { FirstKey = firstKey });
         LoadOutcome outcome = await AwakeAsync(async () =>
         {
-            if (load.Operation == Operation.Paced) await Task.Delay(WakeUp, cancellationToken);
+            if (load.Operation == LoadOperation.Paced) await Task.Delay(WakeUp, cancellationToken);
             return (await (_generator ?? _group.Nodes[0]).AskAsync(order, cancellationToken)).Outcome!;
         });
         (nodes, clients) = (_group.ProcessorTime - nodes, ClientsTime() - clients);
@@ -81,7 +81,7 @@ internal sealed class LoadedCluster : IDisposable
     public static Sample Charge(Sample turn, LoadCase load, double cpuSecondsPerRequest)
     {
         if (turn.Failed > 0 || load.IsLocal) return turn;
-        double seconds = (1 / turn.Figures[Figure.PerSecond]) + (load.Operation == Operation.Paced ? 0 : cpuSecondsPerRequest / Linux.Processors);
+        double seconds = (1 / turn.Figures[Figure.PerSecond]) + (load.Operation == LoadOperation.Paced ? 0 : cpuSecondsPerRequest / Linux.Processors);
         return FiguresOf(load, seconds, (turn.Figures[Figure.NodesCpuUs] / 1e6) + cpuSecondsPerRequest).Aggregate(turn, (sample, figure) => sample.With(figure.Key, figure.Value));
     }
 
@@ -104,7 +104,7 @@ internal sealed class LoadedCluster : IDisposable
         await using DEngineClient client = OpenClient();
         try
         {
-            await client.GetRangeAsync(KeyRange.Key(Callers.Keys.Bytes[0]), new RangeOptions { Revision = 2 }, cancellationToken);
+            await client.GetRangeAsync(KeyRange.Key(LoadCallers.Keys.Bytes[0]), new RangeOptions { Revision = 2 }, cancellationToken);
             return false;
         }
         catch (RevisionCompactedException)
@@ -117,7 +117,7 @@ internal sealed class LoadedCluster : IDisposable
     public Task<double> ResidentBytesAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
     {
         await using DEngineClient client = OpenClient();
-        await client.CompactAsync(await client.PutAsync(Callers.Keys.Bytes[0], Callers.Keys.Value, cancellationToken), cancellationToken);
+        await client.CompactAsync(await client.PutAsync(LoadCallers.Keys.Bytes[0], LoadCallers.Keys.Value, cancellationToken), cancellationToken);
 
         // Followers apply the compaction a little later.
         await Task.Delay(TimeSpan.FromSeconds(2), cancellationToken);
@@ -136,12 +136,12 @@ internal sealed class LoadedCluster : IDisposable
         var figures = new Dictionary<string, double> { [Figure.PerSecond] = 1 / secondsPerRequest };
         if (load.IsLocal) return figures;
         figures[Figure.NodesCpuUs] = cpuSecondsPerRequest * 1e6;
-        if (load.Operation == Operation.Paced) figures[Figure.PerCpuSecond] = 1 / cpuSecondsPerRequest;
+        if (load.Operation == LoadOperation.Paced) figures[Figure.PerCpuSecond] = 1 / cpuSecondsPerRequest;
         else figures[Figure.MeanMs] = secondsPerRequest * load.Callers * 1e3;
         return figures;
     }
 
-    private DEngineClient OpenClient() => Product.Tls is not { } tls ? Callers.OpenClient(_group.Endpoints[0])
+    private DEngineClient OpenClient() => Product.Tls is not { } tls ? LoadCallers.OpenClient(_group.Endpoints[0])
         : _kind.Api == Api.NativeTls ? BenchCredentials.OpenClient(_group.Endpoints[0], tls) : new(BenchCredentials.Anonymous(_group.Endpoints[0], tls));
 
     private LoadRequest OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[load.IsAtFollower ? 1 : 0], Product.Tls, requests);

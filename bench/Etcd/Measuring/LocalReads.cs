@@ -9,26 +9,26 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <summary>Single-threaded reads that need no other node, either from the embedded leader or from a plain dictionary with the same keys and values.</summary>
 internal static class LocalReads
 {
-    private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(Callers.Keys));
+    private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(LoadCallers.Keys));
 
     /// <summary>Performs the reads. A failed read aborts the run.</summary>
     public static LoadOutcome Run(LoadRequest order, IKeyValueClient client)
     {
         Func<byte[], int?> read = order.Case.Operation switch
         {
-            Operation.LocalDictionary => Bare.Value,
-            Operation.LocalLease => FromEngine(client, ReadConsistency.Lease),
+            LoadOperation.LocalDictionary => Bare.Value,
+            LoadOperation.LocalLease => FromEngine(client, ReadConsistency.Lease),
             _ => FromEngine(client, ReadConsistency.Eventual),
         };
         long begun = Stopwatch.GetTimestamp();
-        Read(read, order.Case.Operation == Operation.LocalHot ? 1 : order.Case.Keys, order.Requests);
+        Read(read, order.Case.Operation == LoadOperation.LocalHot ? 1 : order.Case.Keys, order.Requests);
         return new LoadOutcome(Stopwatch.GetElapsedTime(begun).TotalSeconds, Latencies: [], Failed: 0, Error: null);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void Read(Func<byte[], int?> read, int keyCount, int reads)
     {
-        Keys keys = Callers.Keys;
+        Keys keys = LoadCallers.Keys;
         Random random = Random.Shared;
         for (int i = 0; i < reads; i++) keys.CheckRead(read(keys.Bytes[random.Next(keyCount)]));
     }

@@ -5,7 +5,7 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Reporting;
 
 /// <summary>One figure of one case, compared between a build and the reference build.</summary>
-internal sealed record ComparedLine(string Case, string Figure, Comparison Comparison, bool Disturbed);
+internal sealed record ComparedLine(string Case, string Figure, SampleComparison Comparison, bool Disturbed);
 
 /// <summary>The samples of a run, and the results that are derived from them.</summary>
 internal sealed class Results(EtcdOptions options, MachineInfo machine)
@@ -43,7 +43,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     private IEnumerable<IGrouping<(string? Contest, string Case), Sample>> Series => Measured.GroupBy(sample => (sample.Contest, sample.Case));
 
-    public void Announce(string step) => Terminal.WriteProgress(this, step);
+    public void Announce(string step) => TerminalReport.WriteProgress(this, step);
 
     public void Add(params IEnumerable<Sample> samples) => _samples.AddRange(samples.Where(sample => sample.Round > 0 || sample.Failed > 0));
 
@@ -84,11 +84,11 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     ];
 
     /// <summary>Compares a build's figure with the reference's. Returns null if the figure was not measured on both sides.</summary>
-    public Comparison? Compare(string name, string figure, Build build)
+    public SampleComparison? Compare(string name, string figure, Build build)
     {
         if (OverReference(name, figure, build) is not { } ratio) return null;
         Build reference = options.Builds.Reference;
-        var comparison = new Comparison(ratio, OverReference(name, figure, reference.Twin()), LowerIsBetter: !Figure.IsRate(figure));
+        var comparison = new SampleComparison(ratio, OverReference(name, figure, reference.Twin()), LowerIsBetter: !Figure.IsRate(figure));
         return (name, figure) is ("native-paced", Figure.P50Ms) ? comparison with { Tolerance = PacedMedianRiseMsMax / Of(name, figure, reference)!.Value } : comparison;
     }
 
@@ -108,7 +108,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
             string reference = options.Builds.Reference.Name;
             string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
             int judged = lines.Count(line => line.Comparison.IsWorse is not null);
-            yield return judged == 0 ? ($"The build \"{build.Name}\" is not judged against {reference}: that takes {Comparison.RoundsMin} rounds.", true)
+            yield return judged == 0 ? ($"The build \"{build.Name}\" is not judged against {reference}: that takes {SampleComparison.RoundsMin} rounds.", true)
                 : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in each of {judged} lines.", false)
                 : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
             string[] noisy = [.. lines.Where(line => line.Comparison.Noise > NoiseMax).Select(line => $"{line.Case} ({line.Figure})")];

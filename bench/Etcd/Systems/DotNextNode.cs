@@ -35,14 +35,14 @@ internal static class DotNextNode
         using var log = new WriteAheadLog(options, store);
         using var cluster = new RaftCluster(configuration) { AuditTrail = log };
         cluster.StartAsync().GetAwaiter().GetResult();
-        var loads = new LoadServer(_ => new Callers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
+        var loads = new LoadServer(_ => new LoadCallers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
         return Worker.Serve(order =>
         {
             if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
-            return new Reply(!cluster.LeadershipToken.IsCancellationRequested, loads.Serve(order));
+            return new WorkerReply(!cluster.LeadershipToken.IsCancellationRequested, loads.Serve(order));
         });
 
-        async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. Callers.Keys.Bytes[key], .. Callers.Keys.Value]);
+        async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. LoadCallers.Keys.Bytes[key], .. LoadCallers.Keys.Value]);
     }
 
     /// <summary>Returns the transport settings of a node in a cluster with fixed members. The other nodes reach it at its public address.</summary>
@@ -83,7 +83,7 @@ internal static class DotNextNode
         protected override async ValueTask RestoreAsync(FileInfo snapshotFile, CancellationToken token)
         {
             _entries.Clear();
-            foreach (byte[] entry in (await File.ReadAllBytesAsync(snapshotFile.FullName, token)).Chunk(KeyBytes + Callers.Keys.Value.Length)) Put(entry);
+            foreach (byte[] entry in (await File.ReadAllBytesAsync(snapshotFile.FullName, token)).Chunk(KeyBytes + LoadCallers.Keys.Value.Length)) Put(entry);
         }
 
         private void Put(byte[] entry) => _entries[Encoding.ASCII.GetString(entry, 0, KeyBytes)] = entry;

@@ -12,7 +12,7 @@ internal sealed class DotNextProduct(Build today) : Product
     /// <summary>Always false. dotNext derives its heartbeat interval from its election timeout, so that timeout has to stay short.</summary>
     public override bool SurvivesSuspension => false;
 
-    public override ServerProcess Start(ClusterLayout layout, int node) =>
+    public override ServerProcess Start(BenchClusterLayout layout, int node) =>
         Worker.Start(today, [DotNextNode.Command, Path.Combine(layout.Directory, $"n{node}"), layout.Endpoints[node], .. layout.Endpoints], isNode: true, layout.Endpoints[node]);
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) => (await node.AskAsync(new WorkerRequest(), cancellationToken)).Leads;

@@ -17,7 +17,7 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
 
     public override Build Build => build;
 
-    public override ServerProcess Start(ClusterLayout layout, int node) =>
+    public override ServerProcess Start(BenchClusterLayout layout, int node) =>
         Worker.Start(
             build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")), layout.Endpoints[node],
             hasShop: api == Api.Service);

@@ -38,10 +38,10 @@ internal sealed class EtcdProduct(string executable) : Product
         }
     }
 
-    public override ServerProcess Start(ClusterLayout layout, int node)
+    public override ServerProcess Start(BenchClusterLayout layout, int node)
     {
         string client = $"{Scheme}://{layout.Endpoints[node]}", peer = $"{Scheme}://{layout.PeerEndpoints[node]}";
-        string[] timeouts = layout.Timeouts == Timeouts.Short ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
+        string[] timeouts = layout.Timeouts == BenchTimeouts.Short ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
         string[] tls = Tls is null ? [] :
         [
             "--cert-file", Tls.NodeCertificate, "--key-file", Tls.NodeKey, "--peer-cert-file", Tls.NodeCertificate, "--peer-key-file", Tls.NodeKey,
@@ -79,7 +79,7 @@ internal sealed class EtcdProduct(string executable) : Product
     private async Task<T?> TryAsync<T>(ServerProcess node, Func<Maintenance.MaintenanceClient, AsyncUnaryCall<T>> call)
         where T : class
     {
-        using GrpcChannel channel = Callers.OpenChannel(node.Endpoint, Tls);
+        using GrpcChannel channel = LoadCallers.OpenChannel(node.Endpoint, Tls);
         try
         {
             return await call(new Maintenance.MaintenanceClient(channel));

@@ -13,14 +13,14 @@ internal sealed class NodeGroup : IDisposable
 
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(150), SettleMax = TimeSpan.FromSeconds(10);
 
-    private readonly ClusterLayout _layout;
+    private readonly BenchClusterLayout _layout;
     private readonly ServerProcess?[] _nodes;
 
-    public NodeGroup(Product product, DirectoryInfo data, int nodes, Timeouts timeouts = Timeouts.Default, Func<string, string>? routeTo = null)
+    public NodeGroup(Product product, DirectoryInfo data, int nodes, BenchTimeouts timeouts = BenchTimeouts.Default, Func<string, string>? routeTo = null)
     {
         Product = product;
         string[] endpoints = [.. FreePorts.Take(2 * nodes).Select(port => $"127.0.0.1:{port}")];
-        _layout = new ClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], timeouts);
+        _layout = new BenchClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], timeouts);
         if (routeTo is not null) _layout = _layout with { RouteTo = routeTo };
         _nodes = new ServerProcess?[nodes];
     }

@@ -51,7 +51,7 @@ internal abstract class Product
     public virtual Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Starts a node, or restarts it with its existing data.</summary>
-    public abstract ServerProcess Start(ClusterLayout layout, int node);
+    public abstract ServerProcess Start(BenchClusterLayout layout, int node);
 
     /// <summary>Returns the CLI command that gets one key.</summary>
     public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) => throw new NotSupportedException($"{Name} has no command line.");
@@ -71,11 +71,11 @@ internal abstract class Product
 /// <param name="Endpoints">HOST:PORT of each node.</param>
 /// <param name="PeerEndpoints">A second endpoint for each node, which only etcd needs.</param>
 /// <param name="Timeouts">The election timeouts.</param>
-internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, Timeouts Timeouts)
+internal sealed record BenchClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, BenchTimeouts Timeouts)
 {
     /// <summary>Maps an endpoint to the address at which the other nodes reach it.</summary>
     public Func<string, string> RouteTo { get; init; } = endpoint => endpoint;
 }
 
 /// <summary>The failover case has short timeouts, and a cluster that is suspended between its turns has long ones.</summary>
-internal enum Timeouts { Default, Short, Long }
+internal enum BenchTimeouts { Default, Short, Long }

@@ -24,9 +24,9 @@ internal sealed class ServerProduct(Build build) : Product
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
         Tls is null || !RequiresLogin ? Task.CompletedTask : BenchCredentials.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
-    public override ServerProcess Start(ClusterLayout layout, int node)
+    public override ServerProcess Start(BenchClusterLayout layout, int node)
     {
-        string settings = layout.Timeouts == Timeouts.Default ? "" : layout.Timeouts == Timeouts.Long ? LongTimeouts : $"""
+        string settings = layout.Timeouts == BenchTimeouts.Default ? "" : layout.Timeouts == BenchTimeouts.Long ? LongTimeouts : $"""
             [raft]
             election.election_timeout_min = {ShortElectionMs}
             election.election_timeout_max = {2 * ShortElectionMs}

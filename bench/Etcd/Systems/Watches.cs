@@ -83,7 +83,7 @@ internal sealed class Watches : IAsyncDisposable
 
     private Func<KeyRange, Task> ConnectNative(string endpoint, SemaphoreSlim confirmed)
     {
-        DEngineClient client = Callers.OpenClient(endpoint);
+        DEngineClient client = LoadCallers.OpenClient(endpoint);
         _connections.Add(client);
         var options = new KeyWatchOptions { WithProgress = true };
         return range =>
@@ -101,7 +101,7 @@ internal sealed class Watches : IAsyncDisposable
 
     private Func<KeyRange, Task> ConnectEtcd(string endpoint, SemaphoreSlim confirmed)
     {
-        GrpcChannel channel = Callers.OpenChannel(endpoint);
+        GrpcChannel channel = LoadCallers.OpenChannel(endpoint);
         AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call = new Watch.WatchClient(channel).Watch(cancellationToken: _closing.Token);
         _connections.AddRange([call, channel]);
         _readers.Add(ReadAsync(call.ResponseStream.ReadAllAsync(), response =>

@@ -22,7 +22,7 @@ internal abstract class EtcdWorkload : ILoadSession
     protected EtcdWorkload(LoadRequest order)
     {
         Case = order.Case;
-        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => Callers.OpenChannel(order.Endpoint, order.Tls))];
+        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => LoadCallers.OpenChannel(order.Endpoint, order.Tls))];
         _stores = [.. _channels.Select(channel => new KV.KVClient(channel))];
         byte[] value = new byte[Case.ValueBytes];
         new Random(0).NextBytes(value);
@@ -46,14 +46,14 @@ internal abstract class EtcdWorkload : ILoadSession
     {
         EtcdWorkload workload = order.Case.Operation switch
         {
-            Operation.Fill => new Fill(order),
-            Operation.Crowd => new Puts(order),
-            Operation.FanOut => new FanOut(order),
-            Operation.Update => new Updates(order),
-            Operation.Get => new Gets(order),
-            Operation.List or Operation.Seek => new Pages(order),
-            Operation.Renew => new Renewals(order),
-            Operation.Subscribe => new Subscriptions(order),
+            LoadOperation.Fill => new Fill(order),
+            LoadOperation.Crowd => new Puts(order),
+            LoadOperation.FanOut => new FanOut(order),
+            LoadOperation.Update => new UpdateWorkload(order),
+            LoadOperation.Get => new Gets(order),
+            LoadOperation.List or LoadOperation.Seek => new Pages(order),
+            LoadOperation.Renew => new Renewals(order),
+            LoadOperation.Subscribe => new Subscriptions(order),
             _ => throw new ArgumentOutOfRangeException(nameof(order), order.Case, "This case is no workload."),
         };
         await workload.PrepareAsync();
@@ -61,7 +61,7 @@ internal abstract class EtcdWorkload : ILoadSession
     }
 
     public virtual Task<LoadOutcome> RunAsync(LoadRequest order) =>
-        (_load ??= new TurnLoad(new Scenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
+        (_load ??= new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
 
     /// <summary>Closes the connections, which also ends their streams.</summary>
     public ValueTask DisposeAsync()

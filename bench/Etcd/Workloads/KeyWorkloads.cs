@@ -48,12 +48,12 @@ internal sealed class Pages(LoadRequest order) : EtcdWorkload(order)
 
     protected override Request RequestOf(int caller) => async drawn =>
     {
-        int first = Case.Operation == Operation.List ? _listed : drawn;
+        int first = Case.Operation == LoadOperation.List ? _listed : drawn;
         RangeResponse page = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
         Check(page.Count == Case.Keys - first && page.Records.Count == Math.Min(Limit, page.Count), "a page has the wrong count or length");
 
         // Other clients write while Kubernetes lists, so the later pages are read at a past revision.
-        if (Case.Operation == Operation.List && first == 0) await StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(0), Value = Value });
-        if (Case.Operation == Operation.List) (_listed, _revision) = page.More ? (first + Limit, page.Header.Revision) : (0, 0);
+        if (Case.Operation == LoadOperation.List && first == 0) await StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(0), Value = Value });
+        if (Case.Operation == LoadOperation.List) (_listed, _revision) = page.More ? (first + Limit, page.Header.Revision) : (0, 0);
     };
 }

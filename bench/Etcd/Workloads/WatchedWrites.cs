@@ -88,7 +88,7 @@ internal sealed class FanOut(LoadRequest order) : WatchedWrites(order, streams: 
 /// Simulates Kubernetes' update: a put if the key's revision is the known one, and otherwise a get and a retry. One watch receives each change with the
 /// previous value.
 /// </summary>
-internal sealed class Updates(LoadRequest order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
+internal sealed class UpdateWorkload(LoadRequest order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
 {
     private long[] _revisions = [];
 

@@ -8,7 +8,7 @@ internal static class DatabaseWorkload
     public static long CountInserts(EmbeddedEngine engine) =>
         engine.StateMachine<Items>().QueryAsync(ItemsSql.CountInserts, Consistency.Eventual).AsTask().GetAwaiter().GetResult();
 
-    public static async Task RunAsync(EmbeddedEngine engine, Caller caller)
+    public static async Task RunAsync(EmbeddedEngine engine, TimedCaller caller)
     {
         IReplicated<Items> items = engine.StateMachine<Items>();
         var item = new AddItem(ItemsSql.Note);

@@ -42,7 +42,7 @@ internal sealed class DotNextCounterNode : ICounterNode
         return node;
     }
 
-    public async Task ProposeAsync(Caller caller)
+    public async Task ProposeAsync(TimedCaller caller)
     {
         while (caller.Next()) await _cluster.ReplicateAsync(_command);
     }

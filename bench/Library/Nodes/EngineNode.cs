@@ -38,7 +38,7 @@ internal sealed class EngineNode(EmbeddedEngine engine, NodeKind kind) : ICounte
         LogDir = Path.Combine(setup.Directory, "logs"),
     };
 
-    public Task ProposeAsync(Caller caller) => kind switch
+    public Task ProposeAsync(TimedCaller caller) => kind switch
     {
         NodeKind.Service => SendToServiceAsync(caller),
         NodeKind.Database => DatabaseWorkload.RunAsync(engine, caller),
@@ -61,20 +61,20 @@ internal sealed class EngineNode(EmbeddedEngine engine, NodeKind kind) : ICounte
 
     public ValueTask DisposeAsync() => engine.DisposeAsync();
 
-    private async Task SendToServiceAsync(Caller caller)
+    private async Task SendToServiceAsync(TimedCaller caller)
     {
         IServiceClient service = engine.Service(Name);
         while (caller.Next()) await service.SendAsync(_increment);
     }
 
-    private async Task ProposeCommandsAsync(Caller caller)
+    private async Task ProposeCommandsAsync(TimedCaller caller)
     {
         IReplicated<CounterMachine> counter = engine.StateMachine<CounterMachine>();
         while (caller.Next()) await counter.ProposeBytesAsync(_command);
     }
 
     /// <summary>A release's process never calls this method, so it never compiles the call that its libraries may lack.</summary>
-    private async Task ProposeBatchesAsync(Caller caller)
+    private async Task ProposeBatchesAsync(TimedCaller caller)
     {
         IReplicated<CounterMachine> counter = engine.StateMachine<CounterMachine>();
         ReadOnlyMemory<byte>[] batch = [.. Enumerable.Repeat(_command, caller.BatchSize)];

@@ -45,7 +45,7 @@ internal sealed class EntityFrameworkNode(ServiceProvider services, EmbeddedEngi
         return new EntityFrameworkNode(services, engine);
     }
 
-    public async Task ProposeAsync(Caller caller)
+    public async Task ProposeAsync(TimedCaller caller)
     {
         while (caller.Next())
         {

@@ -10,7 +10,7 @@ internal interface ICounterNode : IAsyncDisposable
     long Applied { get; }
 
     /// <summary>Proposes one command or batch at a time, until the caller's turn is over.</summary>
-    Task ProposeAsync(Caller caller);
+    Task ProposeAsync(TimedCaller caller);
 
     /// <summary>Tries to make the first node the leader. It may have no effect, so check and call it again.</summary>
     Task HandOverAsync();

@@ -34,7 +34,7 @@ internal static class NodeHost
         {
             if (order.Start is { } setup) node = await StartAsync(setup);
             if (order.HandOver) await node!.HandOverAsync();
-            TurnResult? turn = order.Load is { } load ? await Caller.RunTurnAsync(node!, load) : null;
+            TurnResult? turn = order.Load is { } load ? await TimedCaller.RunTurnAsync(node!, load) : null;
             if (order.Stop)
             {
                 await node!.DisposeAsync();

@@ -17,14 +17,14 @@ internal sealed record NodeSetup(NodeKind Kind, int Index, string Directory, str
 /// <param name="Seconds">How long the callers keep proposing.</param>
 /// <param name="Sql">The operation, if the node has a database.</param>
 /// <param name="IsWarmUp">Whether the turn is not measured.</param>
-internal sealed record NodeLoad(int InFlight, int BatchSize, double Seconds, SqlOperation Sql, bool IsWarmUp);
+internal sealed record LoadTurn(int InFlight, int BatchSize, double Seconds, SqlOperation Sql, bool IsWarmUp);
 
 /// <summary>A request to a <see cref="NodeHost"/>. An empty order only asks for the node's status.</summary>
 /// <param name="Start">Starts a node.</param>
 /// <param name="Load">Runs a turn.</param>
 /// <param name="HandOver">Asks the leader to hand over to the first node.</param>
 /// <param name="Stop">Stops the node, and keeps the process.</param>
-internal sealed record NodeOrder(NodeSetup? Start = null, NodeLoad? Load = null, bool HandOver = false, bool Stop = false);
+internal sealed record NodeOrder(NodeSetup? Start = null, LoadTurn? Load = null, bool HandOver = false, bool Stop = false);
 
 /// <summary>A node's status after an order.</summary>
 /// <param name="IsLeader">Whether the node is the leader.</param>

@@ -22,7 +22,7 @@ internal sealed class PlainSqliteNode : ICounterNode
 
     public long Applied => ItemsSql.CountInserts(_writer);
 
-    public async Task ProposeAsync(Caller caller)
+    public async Task ProposeAsync(TimedCaller caller)
     {
         while (caller.Next())
         {

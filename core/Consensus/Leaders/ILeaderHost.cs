@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Leaders;
 
-/// <summary>What a <see cref="Leadership"/> needs from its node besides the <see cref="Raft.RaftState"/>. None of these members ends the term.</summary>
+/// <summary>What a <see cref="LeaderState"/> needs from its node besides the <see cref="Raft.RaftState"/>. None of these members ends the term.</summary>
 internal interface ILeaderHost
 {
     /// <summary>The identity of the node's data directory.</summary>

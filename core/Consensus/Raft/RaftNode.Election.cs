@@ -231,7 +231,7 @@ public sealed partial class RaftNode
         Leader = Id;
         _peers = new ProgressTracker(Id, Options);
         UpdatePeers();
-        _leadership = new Leadership(_state, this, _time, _backoff, _peers, Term);
+        _leadership = new LeaderState(_state, this, _time, _backoff, _peers, Term);
         _state.Report(new RoleChange(before, Role.Leader, Term, Id));
 
         // The term's first entry forms a new cluster, or starts a new branch of the history if a voter has accepted a data loss (Y3). Otherwise it is a no-op.

@@ -12,7 +12,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>
-/// The inputs and views that concern a leader. Each one passes to the current <see cref="Leadership"/>, and does nothing if the node does not lead.
+/// The inputs and views that concern a leader. Each one passes to the current <see cref="LeaderState"/>, and does nothing if the node does not lead.
 /// </summary>
 public sealed partial class RaftNode : ILeaderHost
 {
@@ -160,10 +160,10 @@ public sealed partial class RaftNode : ILeaderHost
         return _leadership?.Reads.IsEndorsed(from, request) ?? false;
     }
 
-    /// <inheritdoc cref="Leadership.RecordTimes"/>
+    /// <inheritdoc cref="LeaderState.RecordTimes"/>
     internal void RecordTimes(bool whenIdle, TimeSpan now) => LeadershipAt(now)?.RecordTimes(whenIdle);
 
-    /// <inheritdoc cref="Leadership.OnForwardedBy"/>
+    /// <inheritdoc cref="LeaderState.OnForwardedBy"/>
     internal void OnForwardedBy(NodeId from, TimeSpan now) => _leadership?.OnForwardedBy(from, now);
 
     /// <inheritdoc cref="SnapshotFeed.OnRepairRequested"/>
@@ -183,7 +183,7 @@ public sealed partial class RaftNode : ILeaderHost
         _leadership?.OnBacklogRead(read);
     }
 
-    /// <inheritdoc cref="Leadership.TryHandOver"/>
+    /// <inheritdoc cref="LeaderState.TryHandOver"/>
     internal bool TryHandOver(LeaderTrouble trouble, TimeSpan now) => LeadershipAt(now)?.TryHandOver(trouble) ?? false;
 
     /// <inheritdoc cref="SuccessorPolicy.Choose"/>
@@ -205,7 +205,7 @@ public sealed partial class RaftNode : ILeaderHost
     internal bool IsKeepingUp(PeerProgress follower) => _leadership?.Members.IsKeepingUp(follower) ?? false;
 
     /// <summary>Advances the clock, and returns the leadership, or null if this node does not lead.</summary>
-    private Leadership? LeadershipAt(TimeSpan now)
+    private LeaderState? LeadershipAt(TimeSpan now)
     {
         _state.AdvanceTo(now);
         return _leadership;
@@ -215,7 +215,7 @@ public sealed partial class RaftNode : ILeaderHost
     /// Steps down if a response has a higher term. Returns the leadership that the response belongs to, or null if there is none: a response from an older term
     /// says nothing about this one (BUGS L16).
     /// </summary>
-    private Leadership? RouteResponse(long term, TimeSpan now)
+    private LeaderState? RouteResponse(long term, TimeSpan now)
     {
         _state.AdvanceTo(now);
         if (term > Term) BecomeFollower(term, NodeId.None);

@@ -21,7 +21,7 @@ namespace DEngine.Core.Raft;
 /// <see cref="Effects"/> during a pass, which is one iteration of the event loop: any number of inputs, and then <see cref="FinishPass"/>.
 /// </summary>
 /// <remarks>
-/// This class has the term, the vote, elections and the follower's rules. The state of a leader is a <see cref="Leadership"/>, which lives for one term. Both
+/// This class has the term, the vote, elections and the follower's rules. The state of a leader is a <see cref="LeaderState"/>, which lives for one term. Both
 /// work on the log and the commit index in <see cref="RaftState"/>. Below, the paper is Ongaro and Ousterhout 2014, and the thesis is Ongaro's dissertation.
 /// <code>
 /// Figure 2 of the paper
@@ -36,26 +36,26 @@ namespace DEngine.Core.Raft;
 ///   Candidates   increment the term, and request votes                StartElection
 ///                become leader with a quorum of votes                 OnVoteResponse, BecomeLeader
 ///   Leaders      send heartbeats                                      Replicator.BroadcastHeartbeat
-///                append a client's command                            Leadership.Propose
+///                append a client's command                            LeaderState.Propose
 ///                send each follower the entries from its next index   Replicator.SendAppends
-///                advance or decrement that index                      Leadership.OnAppendAccepted, Replicator.OnAppendRejected
-///                commit an entry of this term that a quorum has       Leadership.AdvanceCommit, Commitment.TryAdvance
+///                advance or decrement that index                      LeaderState.OnAppendAccepted, Replicator.OnAppendRejected
+///                commit an entry of this term that a quorum has       LeaderState.AdvanceCommit, Commitment.TryAdvance
 ///
 /// The thesis
-///   3.10         transfer leadership                                  Leadership.TransferLeadership, OnTimeoutNow
+///   3.10         transfer leadership                                  LeaderState.TransferLeadership, OnTimeoutNow
 ///   4.2.1        a new member catches up before it votes              MembershipChanger.HasCaughtUp
 ///   4.2.2        a removed leader steps down                          FinishPass
 ///   4.2.3        a live leader is protected from other candidates     ProtectsLeader
 ///   4.3          change the membership by joint consensus             MembershipChanger.Change, MembershipChanger.OnCommitted
 ///   5.1          compact the log, and send a snapshot instead         Compact, SnapshotFeed.Send, OnSnapshotChunk, OnSnapshotReceived
-///   6.2          a leader without a quorum steps down                 Leadership.Tick
+///   6.2          a leader without a quorum steps down                 LeaderState.Tick
 ///   6.4          a new leader commits an entry first                  BecomeLeader
 ///                serve reads by ReadIndex or by lease                 RequestRead, LeaderReads.Confirm, TryLeaseRead
 ///                a follower asks its leader for the read index        NewReadRequest, LeaderReads.IsEndorsed
 ///   9.6          ask for pre-votes before incrementing the term       StartPreVote, OnPreVoteRequest
-///   10.2.1       the leader writes its log while it replicates        Leadership.AdvanceCommit
+///   10.2.1       the leader writes its log while it replicates        LeaderState.AdvanceCommit
 /// </code>
-/// <see cref="Leadership"/> outlines how an entry is committed, and <see cref="PeerStage"/> how a lagging or wiped follower catches up. The files Identity,
+/// <see cref="LeaderState"/> outlines how an entry is committed, and <see cref="PeerStage"/> how a lagging or wiped follower catches up. The files Identity,
 /// Forming, Recovery, Filling, Abandoned and Witness go beyond both texts: they decide whose vote counts when disks lose data.
 /// <para>
 /// The caller, <c>core/Node/Node.Pump.cs</c>, writes to the disk, sends the messages and applies committed entries. A tag such as (K3) names an invariant in
@@ -71,7 +71,7 @@ public sealed partial class RaftNode
     private DeterministicRandom _random;
 
     /// <summary>Exists exactly while the node leads.</summary>
-    private Leadership? _leadership;
+    private LeaderState? _leadership;
 
     /// <summary>
     /// The other members. Each term as leader starts with a new tracker. It is kept after the node steps down, because appends from the same pass have yet to

@@ -13,7 +13,7 @@ namespace DEngine.Core.Raft;
 
 /// <summary>
 /// The state that a node keeps in every role, and that outlives a term. <see cref="RaftNode"/> creates it, and shares it with the current term's
-/// <see cref="Leaders.Leadership"/>. The term, the vote and the role are not part of it, because only <see cref="RaftNode"/> may change them.
+/// <see cref="Leaders.LeaderState"/>. The term, the vote and the role are not part of it, because only <see cref="RaftNode"/> may change them.
 /// </summary>
 internal sealed class RaftState
 {

@@ -164,7 +164,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
             _converter.WriteEnd(writer);
         }
 
-        public string? FindDifference(ref Utf8JsonReader reader, Comparison comparison)
+        public string? FindDifference(ref Utf8JsonReader reader, ValueComparison comparison)
         {
             _read.Clear();
             TCollection empty = _converter.ReadItems(ref reader, _read, _options);

@@ -39,7 +39,7 @@ internal sealed class DocumentWriter
         if (level == _levels.Count) _levels.Add(new Level(_json.Options, new JsonScope(_rules) { InlineItemsMax = level == 0 ? 0 : InlineItemsMax }));
         Level own = _levels[level];
         IBatchWriter batches = collection.Converter.BeginWrite(collection.Collection, _json.Options);
-        Comparison? comparison = isChecked ? new Comparison(path, _rules, own.Scope.Holes) { IsRootAnItem = level == 0, RootMember = collection.Member } : null;
+        ValueComparison? comparison = isChecked ? new ValueComparison(path, _rules, own.Scope.Holes) { IsRootAnItem = level == 0, RootMember = collection.Member } : null;
         while (true)
         {
             WriteBatch(own, batches, comparison, depth);
@@ -60,7 +60,7 @@ internal sealed class DocumentWriter
         }
     }
 
-    private void WriteBatch(Level level, IBatchWriter batches, Comparison? comparison, int depth)
+    private void WriteBatch(Level level, IBatchWriter batches, ValueComparison? comparison, int depth)
     {
         string? difference;
         try

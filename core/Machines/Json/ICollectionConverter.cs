@@ -30,7 +30,7 @@ internal interface IBatchWriter
     void Rewrite(Utf8JsonWriter writer);
 
     /// <summary>Reads the last batch back, and returns how it differs from the original items, or null if it does not.</summary>
-    string? FindDifference(ref Utf8JsonReader reader, Comparison comparison);
+    string? FindDifference(ref Utf8JsonReader reader, ValueComparison comparison);
 }
 
 /// <summary>Builds one collection.</summary>

@@ -133,7 +133,7 @@ internal static class JsonOptions
     public static Type Unwrap(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     private static bool IsIdentical(object? one, object? other) =>
-        Comparison.IsIdentical(one, other, JsonScope.Current?.Rules.Members ?? StoredMembers.OfRuntime);
+        ValueComparison.IsIdentical(one, other, JsonScope.Current?.Rules.Members ?? StoredMembers.OfRuntime);
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]

@@ -41,7 +41,7 @@ internal static class RoundTrip
         string? difference;
         try
         {
-            difference = new Comparison(what, rules).OfValues(value, JsonSerializer.Deserialize(document, json));
+            difference = new ValueComparison(what, rules).OfValues(value, JsonSerializer.Deserialize(document, json));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -22,7 +22,7 @@ internal sealed class SimulatedArchive
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
     private readonly RandomStreams _draws;
-    private readonly SortedDictionary<long, ArchiveTask> _tasks = [];
+    private readonly SortedDictionary<long, SimulatedArchiveTask> _tasks = [];
     private long _submitted;
 
     public SimulatedArchive(SimulatedWorld world, RunPlan plan)
@@ -63,7 +63,7 @@ internal sealed class SimulatedArchive
     /// <summary>Handles a job's arrival at the archive.</summary>
     public void OnArrival(long number)
     {
-        ArchiveTask task = _tasks[number];
+        SimulatedArchiveTask task = _tasks[number];
         DeterministicRandom random = _draws.Of(Concern.Archive, 3, number);
         if (Present == Spell.Away) task.Fail("The archive is away.");
         else Do(task, ref random);
@@ -74,7 +74,7 @@ internal sealed class SimulatedArchive
     }
 
     /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>
-    public ArchiveTask Take(long number) => _tasks.Remove(number, out ArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has come back twice");
+    public SimulatedArchiveTask Take(long number) => _tasks.Remove(number, out SimulatedArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has come back twice");
 
     private static Quantity? QuantityOf(ArchiveJob job) => job switch
     {
@@ -89,14 +89,14 @@ internal sealed class SimulatedArchive
 
     private void Submit(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
-        _tasks.Add(++_submitted, new ArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
+        _tasks.Add(++_submitted, new SimulatedArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
         Checker.OnSubmitted(node, job);
         _world.OnMoment(node, Moment.ArchiveJob);
         DeterministicRandom random = _draws.Of(Concern.Archive, 2, _submitted);
         _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveWorks, Number: _submitted));
     }
 
-    private void Do(ArchiveTask task, ref DeterministicRandom random)
+    private void Do(SimulatedArchiveTask task, ref DeterministicRandom random)
     {
         DeterministicRandom misses = random;
         Files.IsFull = Present == Spell.Full;

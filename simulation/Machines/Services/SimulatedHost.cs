@@ -70,7 +70,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
 
     private void ServeReader()
     {
-        EventPage page = service.Published.Events.Read(Books.Reader.Position, EventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
+        EventPage page = service.Published.Events.Read(Books.Reader.Position, SimulatedEventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
         Books.Reader.OnPage(page, Books.EventsOf(node.Branch));
         if (page.Events.Count > 0) world.Contents.Add(Quantity.EventPages);
     }

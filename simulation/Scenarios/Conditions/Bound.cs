@@ -3,7 +3,7 @@ using System.Globalization;
 namespace DEngine.Simulation.Scenarios.Conditions;
 
 /// <summary>How two numbers compare.</summary>
-internal enum Comparison : byte
+internal enum ConditionComparison : byte
 {
     Equal,
     AtLeast,
@@ -11,12 +11,12 @@ internal enum Comparison : byte
 }
 
 /// <summary>A constraint on a number, such as <c>&gt;= 3</c>.</summary>
-internal readonly record struct Bound(Comparison Comparison, long Value)
+internal readonly record struct Bound(ConditionComparison Comparison, long Value)
 {
     public bool Allows(long number) => Comparison switch
     {
-        Comparison.AtLeast => number >= Value,
-        Comparison.AtMost => number <= Value,
+        ConditionComparison.AtLeast => number >= Value,
+        ConditionComparison.AtMost => number <= Value,
         _ => number == Value,
     };
 
@@ -25,8 +25,8 @@ internal readonly record struct Bound(Comparison Comparison, long Value)
         string value = Value.ToString(CultureInfo.InvariantCulture);
         return Comparison switch
         {
-            Comparison.AtLeast => $">= {value}",
-            Comparison.AtMost => $"<= {value}",
+            ConditionComparison.AtLeast => $">= {value}",
+            ConditionComparison.AtMost => $"<= {value}",
             _ => value,
         };
     }

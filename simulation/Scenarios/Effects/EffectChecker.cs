@@ -12,11 +12,11 @@ internal sealed class EffectChecker
 {
     private readonly Scenario _scenario;
     private readonly SimulatedWorld _world;
-    private readonly Tally _tally;
+    private readonly ScenarioTally _tally;
     private readonly List<(int Line, Func<bool> HasHappened, string Reason)> _awaited = [];
     private readonly List<OngoingFault> _hindrances = [];
 
-    public EffectChecker(Scenario scenario, SimulatedWorld world, Tally tally)
+    public EffectChecker(Scenario scenario, SimulatedWorld world, ScenarioTally tally)
     {
         (_scenario, _world, _tally) = (scenario, world, tally);
         RunScript happened = world.Recording = new RunScript();

@@ -147,7 +147,7 @@ internal sealed class ConditionParser(RunPlan plan)
 
     private static Bound ReadBound(Words words)
     {
-        Comparison comparison = words.Skip(">=") ? Comparison.AtLeast : words.Skip("<=") ? Comparison.AtMost : Comparison.Equal;
+        ConditionComparison comparison = words.Skip(">=") ? ConditionComparison.AtLeast : words.Skip("<=") ? ConditionComparison.AtMost : ConditionComparison.Equal;
         return new Bound(comparison, words.Number("number", 0, long.MaxValue));
     }
 

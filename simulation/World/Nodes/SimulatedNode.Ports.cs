@@ -305,7 +305,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// Delivers the result of an archive job. As in production, a backup that failed because of a state machine is followed by a snapshot, which halts that
     /// state machine.
     /// </summary>
-    public void OnArchiveAnswer(ArchiveTask task)
+    public void OnArchiveAnswer(SimulatedArchiveTask task)
     {
         _conduct!.Begin(Now);
         _world.Archive!.Checker.OnJobResult(this, task.Job);

@@ -26,7 +26,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         using NodeHandle handle = new();
         DEngineOptions options = new();
-        Assert.Equal(Routes.Api(handle, RequestLimits.Of(options), options.ReadConsistency).Keys.Order(), Operations.Http.Keys.Order());
+        Assert.Equal(Routes.Api(handle, HttpRequestLimits.Of(options), options.ReadConsistency).Keys.Order(), Operations.Http.Keys.Order());
         foreach ((string path, (Need need, string template)) in Operations.Http)
         {
             await TryAsync(path, need, template, async attempt =>
@@ -54,7 +54,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task Every_method_of_gRPC_lets_in_only_whom_it_should()
     {
         using NodeHandle handle = new();
-        EtcdNode idle = new(handle, RequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
+        EtcdNode idle = new(handle, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
         using GrpcMethods served = new(idle, new EtcdServices(idle));
         Assert.Equal(served.DataSources.SelectMany(source => source.Endpoints).Select(method => ((RouteEndpoint)method).RoutePattern.RawText!).Order(), Operations.Grpc.Keys.Order());
         foreach ((string method, (Need need, string template)) in Operations.Grpc)

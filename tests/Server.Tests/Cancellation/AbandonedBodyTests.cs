@@ -19,7 +19,7 @@ public sealed class AbandonedBodyTests
         TaskCompletionSource<int> bufferBytes = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using NodeHandle node = new();
         HandedOverConnections connections = new(NullLogger.Instance);
-        await using IEtcdApi etcd = EtcdApi.Create(node, RequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
+        await using IEtcdApi etcd = EtcdApi.Create(node, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
         await using HttpServer server = await HttpServer.StartAsync(
             node, connections, new Dictionary<string, HttpRoute> { ["/answer"] = new(HttpMethods.Get, AnswerAsync) }, bodyBytesMax: 0, NullLoggerFactory.Instance, etcd);
         using TcpListener listener = new(IPAddress.Loopback, 0);

@@ -40,7 +40,7 @@ internal static class RequestTargets
         """{"name":"orders","index":9}""");
 
     public static bool ParseBody(byte[] input) => FuzzTarget.Passes<ApiException>(() => RequestReader.Parse(
-        new(input), RequestFields.None, Enum.GetValues<RequestFields>().Aggregate((all, field) => all | field), new RequestLimits(64, 256, new ByteBudget(1 << 20))));
+        new(input), RequestFields.None, Enum.GetValues<RequestFields>().Aggregate((all, field) => all | field), new HttpRequestLimits(64, 256, new ByteBudget(1 << 20))));
 
     public static IEnumerable<byte[]> TxnSamples() => Texts(
         """{"compare":[{"key":"a","target":"value","op":"=","value":"x"},{"prefix":"b","target":"lease","op":"!=","value":7}],"success":[{"put":{"key":"a","value":"1","ttl_secs":5}}]}""",

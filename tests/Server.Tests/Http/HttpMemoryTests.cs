@@ -9,9 +9,9 @@ namespace DEngine.Server.Tests.Http;
 public sealed class HttpMemoryTests
 {
     private readonly ByteBudget _memory = new(100_000);
-    private readonly RequestLimits _limits;
+    private readonly HttpRequestLimits _limits;
 
-    public HttpMemoryTests() => _limits = new RequestLimits(1_000, 60_000, _memory);
+    public HttpMemoryTests() => _limits = new HttpRequestLimits(1_000, 60_000, _memory);
 
     [Fact]
     public async Task A_long_body_is_refused_before_it_is_read_while_others_fill_the_memory()

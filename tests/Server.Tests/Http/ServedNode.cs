@@ -50,7 +50,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             ReadConsistency = { LeaseDurationMs = 300 },
         };
         Configure?.Invoke(options);
-        RequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory);
+        HttpRequestLimits limits = new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, Memory);
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];

@@ -172,7 +172,7 @@ public sealed class ServiceCheckerTests
     [Fact]
     public void A_reader_has_no_gap_and_no_repeat_or_is_told()
     {
-        var reader = new EventReader();
+        var reader = new SimulatedEventReader();
         reader.OnPage(PageOf(1), _history);
         Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(3), _history));
         Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(1, 2), _history));

@@ -55,7 +55,7 @@ public sealed class RunRecorderTests
         var losses = new int[recorder.Frames.Count];
         for (int i = 0; i < recorder.Rows.Count; i++)
         {
-            Row row = recorder.Rows[i];
+            ReportRow row = recorder.Rows[i];
             if (row.Kind > RowKind.Lost) continue;
             Assert.True(recorder.Frames.Rows[row.Subject] < i, $"frame {row.Subject} ends before it was sent");
             if (row.Kind == RowKind.Arrived) arrivals[row.Subject]++;

@@ -45,7 +45,7 @@ public static class MonitoringEndpointExtensions
         _ = lifetime.ApplicationStopped.Register(node.Dispose);
 
         // These routes read no body, so the limits do not matter.
-        ClusterApi cluster = new(node, RequestLimits.Of(new DEngineOptions()));
+        ClusterApi cluster = new(node, HttpRequestLimits.Of(new DEngineOptions()));
         return Map(endpoints, Routes.Monitoring(node, cluster, hangsUp: () => false).ToDictionary(route => route.Key, route => route.Value.Handler));
     }
 

@@ -23,7 +23,7 @@ internal sealed class EtcdApi : IEtcdApi
     }
 
     /// <inheritdoc cref="EtcdApiFactory"/>
-    public static IEtcdApi Create(NodeHandle node, RequestLimits limits, ILoggerFactory loggers) => new EtcdApi(new EtcdNode(node, limits, loggers));
+    public static IEtcdApi Create(NodeHandle node, HttpRequestLimits limits, ILoggerFactory loggers) => new EtcdApi(new EtcdNode(node, limits, loggers));
 
     public Task ServeGatewayAsync(HttpContext context) => _gateway.Value.ServeAsync(context);
 

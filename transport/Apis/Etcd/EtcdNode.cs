@@ -6,7 +6,7 @@ using Grpc.Core;
 namespace DEngine.Etcd;
 
 /// <summary>Gives the etcd services access to the node. Thread-safe.</summary>
-internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerFactory loggers)
+internal sealed class EtcdNode(NodeHandle handle, HttpRequestLimits limits, ILoggerFactory loggers)
 {
     /// <summary>
     /// The etcd release whose API is served. Kubernetes trusts progress requests from 3.5.13 on, and kubeadm 1.34 rejects versions before 3.5.24.
@@ -22,7 +22,7 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     public NodeHandle Handle => handle;
 
     /// <summary>The request limits, which are shared with the node's HTTP API.</summary>
-    public RequestLimits Limits => limits;
+    public HttpRequestLimits Limits => limits;
 
     public ClientAddresses ClientAddresses { get; } = new();
 

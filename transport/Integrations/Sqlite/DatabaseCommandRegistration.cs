@@ -6,9 +6,9 @@ namespace DEngine;
 /// <typeparam name="TCommand">The type of the command.</typeparam>
 public sealed class DatabaseCommandRegistration<TCommand>
 {
-    private readonly CommandType _type;
+    private readonly DatabaseCommandType _type;
 
-    internal DatabaseCommandRegistration(CommandType type) => _type = type;
+    internal DatabaseCommandRegistration(DatabaseCommandType type) => _type = type;
 
     /// <summary>
     /// Declares the version that has introduced the command, or one of its properties. Until the cluster's schema has that version, sending the command fails

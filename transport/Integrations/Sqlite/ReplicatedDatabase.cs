@@ -137,13 +137,13 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     IStateCapture IStateMachine.Capture() => Files.Capture();
 
-    IStateRestore IStateMachine.BeginRestore() => new SnapshotReader(DatabaseDirectory.CreateScratch());
+    IStateRestore IStateMachine.BeginRestore() => new DatabaseSnapshotReader(DatabaseDirectory.CreateScratch());
 
-    IStateRestore IDurableStateMachine.BeginRestore(string directory) => new SnapshotReader(new DatabaseDirectory(directory));
+    IStateRestore IDurableStateMachine.BeginRestore(string directory) => new DatabaseSnapshotReader(new DatabaseDirectory(directory));
 
     void IStateMachine.Restore(IStateRestore restore, long appliedIndex)
     {
-        using var snapshot = (SnapshotReader)restore;
+        using var snapshot = (DatabaseSnapshotReader)restore;
         Files.SwitchTo(snapshot.TakeDirectory());
     }
 

@@ -57,7 +57,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
                 terminal.Error.WriteLine(Describe(mistake));
 
             // A service manager does not restart a node that exits with a usage error.
-            return NodePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
+            return EnginePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
         }
         catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRefusedException)
         {

@@ -31,7 +31,7 @@ internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRu
     {
         if (depth >= RoundTrip.DepthMax) return Faults.TooDeep;
         if (IsSame(value, _neverSet)) return Faults.Of(" is an ImmutableArray that was never set. Use [] in place of default");
-        Faults faults = _isSorted ? Faults.Of(new Comparison("", rules).OfComparers(value, _restored ??= RestoreEmpty())) : default;
+        Faults faults = _isSorted ? Faults.Of(new ValueComparison("", rules).OfComparers(value, _restored ??= RestoreEmpty())) : default;
         if (keys is null && items is null) return faults;
         if (_copier is not null && value is ICollection { Count: <= FewItems } && _copier.TryVerify(value, "", rules, depth)) return faults;
         foreach (ChangedItem item in _changes.Between(IsSame(before, _neverSet) ? null : before, value))

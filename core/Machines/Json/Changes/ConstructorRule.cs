@@ -22,7 +22,7 @@ internal sealed class ConstructorRule(ConstructorInfo constructor, JsonPropertyI
             for (int i = 0; i < members.Length; i++)
             {
                 object? kept = parameters[i].Get!(copy);
-                if (!IsSame(members[i], kept) && new Comparison("", rules).OfValues(members[i], kept) is not null)
+                if (!IsSame(members[i], kept) && new ValueComparison("", rules).OfValues(members[i], kept) is not null)
                     return Faults.Of($".{StoredMembers.NameOf(parameters[i])} would be changed "
                         + $"by the constructor of {TypeFacts.NameOf(value.GetType())}, which a restore calls");
             }

@@ -18,7 +18,7 @@ internal sealed class ReadBackRule(JsonTypeInfo json, JsonRules rules) : ValueRu
         {
             byte[] document = JsonSerializer.SerializeToUtf8Bytes(value, json);
             if (IsDeeperThan(document, RoundTrip.DepthMax - depth)) return Faults.TooDeep;
-            return Faults.Of(new Comparison("", rules).OfValues(value, JsonSerializer.Deserialize(document, json)));
+            return Faults.Of(new ValueComparison("", rules).OfValues(value, JsonSerializer.Deserialize(document, json)));
         }
         catch (Exception failure) when (CommandFailures.IsDeterministic(failure))
         {

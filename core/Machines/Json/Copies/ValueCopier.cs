@@ -39,7 +39,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
             if (!Root(value, depth, out object? copy)) return false;
 
             // A number is its own copy, and most replies are one.
-            return (value is IConvertible && ReferenceEquals(value, copy)) || new Comparison(what, rules).OfValues(value, copy) is null;
+            return (value is IConvertible && ReferenceEquals(value, copy)) || new ValueComparison(what, rules).OfValues(value, copy) is null;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -136,7 +136,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     {
         using NodeHandle handle = new();
         MethodNames methods = new();
-        new EtcdServices(new EtcdNode(handle, RequestLimits.Of(node.Engine.Options), NullLoggerFactory.Instance)).Bind(methods);
+        new EtcdServices(new EtcdNode(handle, HttpRequestLimits.Of(node.Engine.Options), NullLoggerFactory.Instance)).Bind(methods);
 
         // RangeStream is for gRPC alone.
         Assert.Equal(methods.Names.Except(["/etcdserverpb.KV/RangeStream"]).Order(), GatewayPaths.All.Select(route => route.Method).Distinct().Order());

@@ -9,7 +9,7 @@ namespace DEngine.Server.Http;
 internal static class EntriesResponse
 {
     /// <summary>Writes the response of <c>/get</c>.</summary>
-    public static async Task WriteAsync(HttpContext context, KeyValueEntry entry, bool wantsBase64, RequestLimits limits)
+    public static async Task WriteAsync(HttpContext context, KeyValueEntry entry, bool wantsBase64, HttpRequestLimits limits)
     {
         if (JsonResponseWriter.BytesOf(entry) <= ByteBudget.FreeBytes)
         {
@@ -32,7 +32,7 @@ internal static class EntriesResponse
     }
 
     /// <summary>Writes the response of <c>/get</c> for an entry that has not been read from the store yet.</summary>
-    public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, RequestLimits limits)
+    public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, HttpRequestLimits limits)
     {
         using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0, opensObject: false))
@@ -42,7 +42,7 @@ internal static class EntriesResponse
     }
 
     /// <summary>Writes the response of <c>/scan</c>.</summary>
-    public static async Task WriteAsync(HttpContext context, RangeResult page, ResponseScope scope, bool withValues, bool wantsBase64, RequestLimits limits)
+    public static async Task WriteAsync(HttpContext context, RangeResult page, ResponseScope scope, bool withValues, bool wantsBase64, HttpRequestLimits limits)
     {
         using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0))

@@ -15,4 +15,4 @@ internal interface IEtcdApi : IAsyncDisposable
 }
 
 /// <summary>Makes an <see cref="IEtcdApi"/> that costs nothing until it is used.</summary>
-internal delegate IEtcdApi EtcdApiFactory(NodeHandle node, RequestLimits limits, ILoggerFactory loggers);
+internal delegate IEtcdApi EtcdApiFactory(NodeHandle node, HttpRequestLimits limits, ILoggerFactory loggers);

@@ -21,7 +21,7 @@ internal static class LongResponse
     }
 
     /// <summary>Creates a scope that is disposed when the request ends, and sets it as a feature of the request.</summary>
-    public static ResponseScope ScopeOf(HttpContext context, StoreService service, RequestLimits limits)
+    public static ResponseScope ScopeOf(HttpContext context, StoreService service, HttpRequestLimits limits)
     {
         ResponseScope scope = new(service, limits.Room);
         context.Response.RegisterForDispose(scope);

@@ -13,7 +13,7 @@ internal sealed partial class NodeHttp : IHttpApi
 {
     private readonly NodeHandle _node = new();
     private readonly HandedOverConnections _connections;
-    private readonly RequestLimits _limits;
+    private readonly HttpRequestLimits _limits;
     private readonly ByteBudget _tlsMemory;
     private IEtcdApi? _etcd;
     private HttpServer? _api;
@@ -22,7 +22,7 @@ internal sealed partial class NodeHttp : IHttpApi
 
     private NodeHttp(DEngineOptions options, ILoggerFactory loggers)
     {
-        _limits = RequestLimits.Of(options);
+        _limits = HttpRequestLimits.Of(options);
         _tlsMemory = new ByteBudget(MemoryPlan.BuffersOf(options).TlsBytes);
         _connections = new(loggers.CreateLogger(HandedOverConnections.Category), _tlsMemory);
     }
@@ -40,7 +40,7 @@ internal sealed partial class NodeHttp : IHttpApi
         NodeHttp http = new(options, loggers);
         try
         {
-            RequestLimits limits = http._limits;
+            HttpRequestLimits limits = http._limits;
             http._etcd = etcd?.Invoke(http._node, limits, loggers);
             http._api = await HttpServer.StartAsync(
                 http._node, http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
@@ -122,13 +122,13 @@ internal sealed partial class NodeHttp : IHttpApi
     {
         try
         {
-            return await NodePorts.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
+            return await EnginePorts.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (ConfigurationException first) when (!NodePorts.IsAddressMissing(first))
+        catch (ConfigurationException first) when (!EnginePorts.IsAddressMissing(first))
         {
             try
             {
-                (await NodePorts.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
+                (await EnginePorts.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
             }
             catch (ConfigurationException second)
             {

@@ -81,7 +81,7 @@ internal sealed class RequestBody
 }
 
 /// <summary>The size limits of keys and values, in bytes, and the memory budget that all requests share.</summary>
-internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBudget Memory)
+internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBudget Memory)
 {
     private const long Framing = 4_096;
 
@@ -125,7 +125,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
         set => GatheredMemory.Heap = Room.Heap = value;
     }
 
-    public static RequestLimits Of(DEngineOptions options) =>
+    public static HttpRequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(MemoryPlan.BuffersOf(options).RequestBytes))
         {
             Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),

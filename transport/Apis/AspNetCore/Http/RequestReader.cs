@@ -47,16 +47,16 @@ internal static class RequestReader
     ];
 
     /// <exception cref="ApiException">The body is not valid for this request. Nothing was executed.</exception>
-    public static ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional, RequestLimits limits, long bytesMax) =>
+    public static ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional, HttpRequestLimits limits, long bytesMax) =>
         ReadAsync(context, limits, bytesMax, (required, optional), static (json, limits, fields) => Parse(json, fields.required, fields.required | fields.optional, limits));
 
     /// <exception cref="ApiException">The body is not a valid transaction. Nothing was executed.</exception>
-    public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, RequestLimits limits) =>
+    public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, HttpRequestLimits limits) =>
         ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, limits, _) => TxnReader.Parse(json, limits.Transactions.OperationsMax));
 
     /// <summary>Waits for the whole body, within the memory limits, and parses it.</summary>
     public static async ValueTask<TBody> ReadAsync<TState, TBody>(
-        HttpContext context, RequestLimits limits, long bytesMax, TState state, Func<ReadOnlySequence<byte>, RequestLimits, TState, TBody> parse)
+        HttpContext context, HttpRequestLimits limits, long bytesMax, TState state, Func<ReadOnlySequence<byte>, HttpRequestLimits, TState, TBody> parse)
     {
         if (context.Request.ContentLength > bytesMax)
             throw TooLarge(bytesMax);
@@ -105,7 +105,7 @@ internal static class RequestReader
     }
 
     /// <summary>Parses a body that is already in memory. The result holds no reference to the buffer.</summary>
-    public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
+    public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, HttpRequestLimits limits)
     {
         json = WithoutByteOrderMark(json);
         if (json.IsEmpty)
@@ -317,7 +317,7 @@ internal static class RequestReader
         return written == bytes.Length ? bytes : bytes[..written];
     }
 
-    private static void Judge(RequestBody body, RequestLimits limits)
+    private static void Judge(RequestBody body, HttpRequestLimits limits)
     {
         if (body.Has(RequestFields.Key))
             ValidateKey(body.Key.Length, limits);
@@ -327,7 +327,7 @@ internal static class RequestReader
             throw TooLarge($"expected has {expected.Length} bytes; at most {limits.ValueBytesMax} are allowed (raft.limits.max_value_bytes)");
     }
 
-    public static void ValidateKey(int bytes, RequestLimits limits)
+    public static void ValidateKey(int bytes, HttpRequestLimits limits)
     {
         if (bytes == 0)
             throw Invalid("the key is empty; a key must have at least one byte");

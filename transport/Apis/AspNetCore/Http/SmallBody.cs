@@ -12,7 +12,7 @@ internal static class SmallBody
     /// <param name="limits">The node's request limits.</param>
     /// <param name="names">The fields that the body may have.</param>
     /// <param name="read">Reads the result from the fields. It must not keep a reference to them.</param>
-    public static ValueTask<T> ReadAsync<T>(HttpContext context, RequestLimits limits, string[] names, Func<JsonFields, T> read) =>
+    public static ValueTask<T> ReadAsync<T>(HttpContext context, HttpRequestLimits limits, string[] names, Func<JsonFields, T> read) =>
         RequestReader.ReadAsync(context, limits, BytesMax, (names, read), static (json, _, form) =>
         {
             try

@@ -7,7 +7,7 @@ namespace DEngine.Server.Http;
 
 /// <summary>Writes the response of <c>/txn</c>. It walks the transaction together with its result, to know which operations requested entries.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
-internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, RequestLimits limits)
+internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, HttpRequestLimits limits)
 {
     private readonly bool _hasValues = !outcome.AreValuesUnavailable;
     private JsonResponseWriter _answer = null!;

@@ -11,7 +11,7 @@ namespace DEngine.Server.Http;
 /// codes.
 /// </summary>
 internal sealed class WatchStream(
-    HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, RequestLimits limits,
+    HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, HttpRequestLimits limits,
     CancellationToken cancellationToken) : IDisposable
 {
     public const string ContentType = "text/event-stream";

@@ -6,7 +6,7 @@ using DEngine.Protocol.Members;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves the routes for membership, leadership and load balancer health checks.</summary>
-internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
+internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
 {
     public async Task ClusterAsync(HttpContext context)
     {

@@ -10,7 +10,7 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves keys and values over HTTP. Every node accepts requests, and the engine forwards to the leader what only the leader can do.</summary>
-internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
+internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, ReadConsistencyOptions reads)
 {
     private const int ScanLimitDefault = 100;
 

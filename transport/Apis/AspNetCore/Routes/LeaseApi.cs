@@ -7,7 +7,7 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves leases over HTTP. In every response, <c>ttl_secs</c> is the lease's remaining time.</summary>
-internal sealed class LeaseApi(RequestLimits limits)
+internal sealed class LeaseApi(HttpRequestLimits limits)
 {
     /// <summary>The memory that a lease, or one of its keys, uses in addition to the key's bytes.</summary>
     private const int ItemBytes = 64;

@@ -6,7 +6,7 @@ namespace DEngine.Server.Http;
 /// <summary>
 /// Exchanges a user's password for a token. It is the same token that etcd's Authenticate returns, but this route works without the etcd API.
 /// </summary>
-internal sealed class LoginApi(NodeHandle node, RequestLimits limits)
+internal sealed class LoginApi(NodeHandle node, HttpRequestLimits limits)
 {
     /// <summary>The size limit of a body, which allows for the longest name and password written with escapes.</summary>
     private const int BodyBytesMax = 8 << 10;

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves the status of the application's state machines, and the admin requests for them.</summary>
-internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
+internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
 {
     private const int TextsBytesMax = 8 << 10;
 

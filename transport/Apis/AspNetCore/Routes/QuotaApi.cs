@@ -7,7 +7,7 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves quotas over HTTP.</summary>
-internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
+internal sealed class QuotaApi(NodeHandle node, HttpRequestLimits limits)
 {
     private static readonly string[] DeleteNames = ["user", "prefix"];
     private static readonly string[] SetNames = [.. DeleteNames, QuotaReport.RequestsPerSecond, QuotaReport.Leases, QuotaReport.Bytes, QuotaReport.Keys];

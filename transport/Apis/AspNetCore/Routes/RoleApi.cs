@@ -4,7 +4,7 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves a role's permissions on services. Users, roles and key permissions are served by the etcd API, which has no concept of services.</summary>
-internal sealed class RoleApi(RequestLimits limits)
+internal sealed class RoleApi(HttpRequestLimits limits)
 {
     private static readonly string[] RevokeNames = ["role", "service", "message"], GrantNames = [.. RevokeNames, "access"];
 

@@ -8,7 +8,7 @@ namespace DEngine.Server.Http;
 internal static class Routes
 {
     /// <summary>Returns the routes of the node's own port.</summary>
-    public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
+    public static Dictionary<string, HttpRoute> Api(NodeHandle node, HttpRequestLimits limits, ReadConsistencyOptions reads)
     {
         KeyValueApi keys = new(node, limits, reads);
         LeaseApi leases = new(limits);
@@ -79,11 +79,11 @@ internal static class Routes
     }
 
     /// <summary>Returns the routes of the optional port for metrics and health checks. That port has no authentication, so its web UI shows no keys.</summary>
-    public static Dictionary<string, HttpRoute> MonitoringPort(NodeHandle node, RequestLimits limits)
+    public static Dictionary<string, HttpRoute> MonitoringPort(NodeHandle node, HttpRequestLimits limits)
     {
         Dictionary<string, HttpRoute> routes = Monitoring(node, new ClusterApi(node, limits), hangsUp: () => true);
-        foreach (string path in PageFiles.Paths)
-            routes.Add(path, Check(PageFiles.ServeAsync, hangsUp: () => true));
+        foreach (string path in WebUiFiles.Paths)
+            routes.Add(path, Check(WebUiFiles.ServeAsync, hangsUp: () => true));
         routes.Add("/ui/state", Check(new StateApi(node, isMonitoringPort: true).StateAsync, hangsUp: () => true));
         return routes;
     }
@@ -98,12 +98,12 @@ internal static class Routes
         ["/replica"] = Check(cluster.ReplicaAsync, hangsUp),
     };
 
-    private static void AddPage(RouteTable routes, NodeHandle node, RequestLimits limits)
+    private static void AddPage(RouteTable routes, NodeHandle node, HttpRequestLimits limits)
     {
         StateApi state = new(node, isMonitoringPort: false);
         BrowseApi browse = new(node, limits);
-        foreach (string path in PageFiles.Paths)
-            routes.ForAnyone(path, Get(PageFiles.ServeAsync));
+        foreach (string path in WebUiFiles.Paths)
+            routes.ForAnyone(path, Get(WebUiFiles.ServeAsync));
         routes.ForAnyone(StateApi.MembersPath, Get(state.MembersAsync));
         routes.ForUsers("/ui/state", Get(state.StateAsync));
         routes.ForUsers("/ui/token", Get(new TokenApi(node).RenewAsync));

@@ -11,7 +11,7 @@ namespace DEngine.Server.Http;
 /// <summary>
 /// Serves the exposed commands, queries and events of the application's services, for callers in any language. All JSON is in the plain form.
 /// </summary>
-internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
+internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
 {
     public const string MessageRoute = "/machines/NAME/MESSAGE";
     public const string EventsRoute = "/machines/NAME/events";

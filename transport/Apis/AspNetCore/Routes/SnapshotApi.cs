@@ -6,7 +6,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Server.Http;
 
 /// <summary>Serves backups: streams all replicated state to the caller, or writes it to the archive.</summary>
-internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
+internal sealed class SnapshotApi(NodeHandle node, HttpRequestLimits limits)
 {
     public async Task BackUpAsync(HttpContext context)
     {

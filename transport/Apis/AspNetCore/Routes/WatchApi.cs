@@ -6,7 +6,7 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>Parses a watch request over HTTP, and checks whether the watch may start. <see cref="WatchStream"/> sends the events.</summary>
-internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
+internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
 {
     public const string LastEventHeader = "Last-Event-ID";
 

@@ -17,14 +17,14 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
     where T : class
 {
     private readonly PipeReader _body;
-    private readonly RequestLimits _limits;
+    private readonly HttpRequestLimits _limits;
     private readonly ByteBudget _memory;
     private readonly CancellationTokenSource _ending;
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
     private bool _isDisposed;
 
-    public RequestValues(HttpContext context, RequestLimits limits, CancellationToken ending)
+    public RequestValues(HttpContext context, HttpRequestLimits limits, CancellationToken ending)
     {
         context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;

@@ -4,7 +4,7 @@ using DEngine.Sqlite;
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>Applies a <see cref="StatementList"/>. Its behavior is replicated, so any change to it needs a new feature level.</summary>
-internal sealed class StatementCommandType(ListKind kind) : CommandType(NameOf(kind))
+internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(NameOf(kind))
 {
     /// <summary>The key in <see cref="Exception.Data"/> under which a node's own exception has the position of the step that failed.</summary>
     public const string StepKey = "DEngine.Step";

@@ -4,7 +4,7 @@ namespace DEngine.EntityFrameworkCore;
 /// <param name="Kind">Determines the name of the command in the log.</param>
 /// <param name="Statements">The distinct statements.</param>
 /// <param name="Steps">The executions of those statements.</param>
-internal sealed record StatementList(ListKind Kind, IReadOnlyList<Statement> Statements, IReadOnlyList<Step> Steps) : ICommand<List<object?>[]>
+internal sealed record StatementList(ListKind Kind, IReadOnlyList<SqlStatement> Statements, IReadOnlyList<StatementStep> Steps) : ICommand<List<object?>[]>
 {
     /// <summary>Gets the number of series in the reply. A series holds the values that the steps have returned for one column, in order.</summary>
     public int SeriesCount => Statements.SelectMany(static statement => statement.Series).DefaultIfEmpty(-1).Max() + 1;
@@ -49,11 +49,11 @@ internal enum StatementAction
 /// <param name="Action">What to do with the result.</param>
 /// <param name="Sql">The SQL, whose parameters are ?1, ?2 and so on.</param>
 /// <param name="Series">The series of the reply that receives each value of the result.</param>
-internal sealed record Statement(StatementAction Action, string Sql, int[] Series);
+internal sealed record SqlStatement(StatementAction Action, string Sql, int[] Series);
 
 /// <param name="Statement">The position of the statement in its list.</param>
 /// <param name="Values">Each is null, a long, a double, a string, a byte array or a <see cref="ReturnedValue"/>.</param>
-internal readonly record struct Step(int Statement, object?[] Values);
+internal readonly record struct StatementStep(int Statement, object?[] Values);
 
 /// <summary>Stands for a value that an earlier step of the command has returned, such as a generated key.</summary>
 internal sealed record ReturnedValue(int Step, int Column);

@@ -20,10 +20,10 @@ internal static class StatementListJson
         using var json = new Utf8JsonWriter(buffer, Compact);
         json.WriteStartObject();
         json.WriteStartArray("sql"u8);
-        foreach (Statement statement in list.Statements) Write(json, statement);
+        foreach (SqlStatement statement in list.Statements) Write(json, statement);
         json.WriteEndArray();
         json.WriteStartArray("run"u8);
-        foreach (Step step in list.Steps) Write(json, step);
+        foreach (StatementStep step in list.Steps) Write(json, step);
         json.WriteEndArray();
         json.WriteEndObject();
         json.Flush();
@@ -38,8 +38,8 @@ internal static class StatementListJson
         try
         {
             Require(document.RootElement.GetPropertyCount() == 2);
-            List<Statement> statements = [];
-            List<Step> steps = [];
+            List<SqlStatement> statements = [];
+            List<StatementStep> steps = [];
             int seriesCount = 0;
             foreach (JsonElement item in document.RootElement.GetProperty("sql"u8).EnumerateArray()) statements.Add(ReadStatement(item, kind, ref seriesCount));
             foreach (JsonElement item in document.RootElement.GetProperty("run"u8).EnumerateArray()) steps.Add(ReadStep(item, statements, steps));
@@ -51,7 +51,7 @@ internal static class StatementListJson
         }
     }
 
-    private static void Write(Utf8JsonWriter json, Statement statement)
+    private static void Write(Utf8JsonWriter json, SqlStatement statement)
     {
         json.WriteStartArray();
         json.WriteStringValue(statement.Action.ToString());
@@ -60,7 +60,7 @@ internal static class StatementListJson
         json.WriteEndArray();
     }
 
-    private static void Write(Utf8JsonWriter json, Step step)
+    private static void Write(Utf8JsonWriter json, StatementStep step)
     {
         json.WriteStartArray();
         json.WriteNumberValue(step.Statement);
@@ -82,7 +82,7 @@ internal static class StatementListJson
     }
 
     /// <summary>The series must be numbered in the order of their first use, which bounds their number by the size of the command.</summary>
-    private static Statement ReadStatement(JsonElement item, ListKind kind, ref int seriesCount)
+    private static SqlStatement ReadStatement(JsonElement item, ListKind kind, ref int seriesCount)
     {
         Require(item.GetArrayLength() >= 2);
         Require(Enum.TryParse(item[0].GetString(), out StatementAction action) && Enum.IsDefined(action));
@@ -95,14 +95,14 @@ internal static class StatementListJson
 
         Require(action is not (StatementAction.Count or StatementAction.Stop) || series.Length == 1);
         Require(action is not (StatementAction.ForeignKeysOn or StatementAction.ForeignKeysOff) || kind == ListKind.Schema);
-        return new Statement(action, item[1].GetString() ?? "", series);
+        return new SqlStatement(action, item[1].GetString() ?? "", series);
     }
 
-    private static Step ReadStep(JsonElement item, List<Statement> statements, List<Step> earlier)
+    private static StatementStep ReadStep(JsonElement item, List<SqlStatement> statements, List<StatementStep> earlier)
     {
         JsonElement.ArrayEnumerator parts = item.EnumerateArray();
         Require(parts.MoveNext());
-        var step = new Step(parts.Current.GetInt32(), new object?[item.GetArrayLength() - 1]);
+        var step = new StatementStep(parts.Current.GetInt32(), new object?[item.GetArrayLength() - 1]);
         Require((uint)step.Statement < statements.Count);
         for (int i = 0; parts.MoveNext(); i++)
         {
@@ -113,7 +113,7 @@ internal static class StatementListJson
         return step;
     }
 
-    private static ReturnedValue ReadReturnedValue(JsonElement item, List<Statement> statements, List<Step> earlier)
+    private static ReturnedValue ReadReturnedValue(JsonElement item, List<SqlStatement> statements, List<StatementStep> earlier)
     {
         Require(item.GetArrayLength() == 2);
         var value = new ReturnedValue(item[0].GetInt32(), item[1].GetInt32());

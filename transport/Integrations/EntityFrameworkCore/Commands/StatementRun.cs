@@ -17,7 +17,7 @@ internal sealed class StatementRun(DatabaseWriter database, StatementList list)
     /// <exception cref="RowCountException">The statement has not affected its row.</exception>
     public bool RunStep(int position)
     {
-        Step step = list.Steps[position];
+        StatementStep step = list.Steps[position];
         (StatementAction action, string sql, int[] series) = list.Statements[step.Statement];
         object?[] values = Array.ConvertAll(step.Values, value => value is ReturnedValue returned ? _rows[returned.Step]![returned.Column] : value);
         switch (action)

@@ -59,7 +59,7 @@ internal sealed class ReplicatedDbCommand(ReplicatedDbConnection connection) : S
         ReadSnapshot snapshot = _snapshot = await connection.Session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false);
         snapshot.RegisterFunctionsFor(CommandText);
         Connection = snapshot.Connection;
-        return QueryReader.Execute(this, snapshot.Connection);
+        return QueryDataReader.Execute(this, snapshot.Connection);
     }
 
     private void EndRead()

@@ -8,8 +8,8 @@ namespace DEngine.EntityFrameworkCore;
 /// <summary>Collects the steps of a <see cref="StatementList"/>. It numbers their parameters, so that rows of the same shape share one statement.</summary>
 internal sealed class StatementListBuilder
 {
-    private readonly List<Statement> _statements = [];
-    private readonly List<Step> _steps = [];
+    private readonly List<SqlStatement> _statements = [];
+    private readonly List<StatementStep> _steps = [];
     private readonly Dictionary<(StatementAction, string), int> _positions = [];
     private readonly Dictionary<object, int> _series = [];
     private bool _onlyDeletes = true;
@@ -39,11 +39,11 @@ internal sealed class StatementListBuilder
         string text = numbered.Append(sql, copied, sql.Length - copied).ToString();
         if (_positions.TryAdd((action, text), _statements.Count))
         {
-            _statements.Add(new Statement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
+            _statements.Add(new SqlStatement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
             _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().Is("DELETE");
         }
 
-        _steps.Add(new Step(_positions[(action, text)], [.. values]));
+        _steps.Add(new StatementStep(_positions[(action, text)], [.. values]));
     }
 
     /// <summary>Returns a function that finds a parameter's value as Microsoft.Data.Sqlite does, which also accepts a name without its prefix.</summary>

@@ -64,7 +64,7 @@ internal sealed class CommandRunner(CommandTable commands)
     private void Run(WriteConnection writer, ApplyContext context, string name, ReadOnlySpan<byte> json, IBufferWriter<byte> reply)
     {
         // The leader could read the command. If this code cannot, the exception halts this replica, where a rejection would make it diverge.
-        CommandType type = commands.Find(name) ?? throw new InvalidDataException($"This program has no command {name}. Update this node.");
+        DatabaseCommandType type = commands.Find(name) ?? throw new InvalidDataException($"This program has no command {name}. Update this node.");
         object command = type.Read(json);
         int required = type.VersionOf(command);
         if (required > writer.SchemaVersion)

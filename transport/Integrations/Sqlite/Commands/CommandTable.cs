@@ -9,10 +9,10 @@ namespace DEngine.Sqlite;
 internal sealed class CommandTable(JsonSerializerOptions? json)
 {
     private readonly JsonSerializerOptions _commandJson = MessageJson.ForCommands(json), _replyJson = MessageJson.ForReplies(json);
-    private readonly Dictionary<string, CommandType> _byName = new(StringComparer.Ordinal);
-    private readonly Dictionary<Type, CommandType> _byType = [];
+    private readonly Dictionary<string, DatabaseCommandType> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<Type, DatabaseCommandType> _byType = [];
 
-    public CommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
+    public DatabaseCommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
     {
         string name = typeof(TCommand).GetCustomAttribute<MessageNameAttribute>()?.Name ?? typeof(TCommand).Name;
         if (name.Length is 0 or > 64 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.'))
@@ -26,15 +26,15 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
     }
 
     /// <summary>Adds a type of command that a DEngine package defines. Its name starts with '$', which no name of the application can.</summary>
-    public void AddBuiltIn<TCommand>(CommandType type) => _byName.Add(type.Name, _byType[typeof(TCommand)] = type);
+    public void AddBuiltIn<TCommand>(DatabaseCommandType type) => _byName.Add(type.Name, _byType[typeof(TCommand)] = type);
 
-    public CommandType? Find(string name) => _byName.GetValueOrDefault(name);
+    public DatabaseCommandType? Find(string name) => _byName.GetValueOrDefault(name);
 
     /// <exception cref="InvalidRequestException">The command is not registered, or would not arrive intact.</exception>
     public byte[] Write(object command)
     {
         string name = command.GetType().Name;
-        CommandType type = _byType.GetValueOrDefault(command.GetType())
+        DatabaseCommandType type = _byType.GetValueOrDefault(command.GetType())
             ?? throw new InvalidRequestException($"The database has no command {name}. Register it with AddCommand in the database's constructor.");
         using var culture = new InvariantCultureScope(isWanted: true);
         try

@@ -11,7 +11,7 @@ namespace DEngine.Sqlite;
 /// <param name="replyContract">The JSON contract of the reply.</param>
 /// <param name="handler">Runs the command, and returns its reply.</param>
 internal sealed class JsonCommandType(
-    string name, JsonTypeInfo contract, JsonTypeInfo replyContract, Func<DatabaseWriter, object, DatabaseContext, object?> handler) : CommandType(name)
+    string name, JsonTypeInfo contract, JsonTypeInfo replyContract, Func<DatabaseWriter, object, DatabaseContext, object?> handler) : DatabaseCommandType(name)
 {
     /// <summary>The most common replies need no check, unless the application has its own converter for them.</summary>
     private readonly bool _isReplyAlwaysIntact = (replyContract.Type == typeof(long) || replyContract.Type == typeof(int) || replyContract.Type == typeof(bool))

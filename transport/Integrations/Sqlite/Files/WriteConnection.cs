@@ -27,7 +27,7 @@ internal sealed class WriteConnection : IDisposable
     private readonly FailedAttempt _failedAttempt;
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
-    private readonly HandlerRunner _handlers;
+    private readonly SqlHandlerRunner _handlers;
     private bool _isInTransaction, _checksEachCommand;
     private long _deletedBefore, _lastIndex;
 
@@ -45,7 +45,7 @@ internal sealed class WriteConnection : IDisposable
         }
 
         _own = new OwnStatements(_connection);
-        _handlers = new HandlerRunner(_connection, _own, settings);
+        _handlers = new SqlHandlerRunner(_connection, _own, settings);
         Space = new SpaceGuard(_connection, directory);
         try
         {

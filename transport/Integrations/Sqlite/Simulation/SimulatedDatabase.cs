@@ -37,7 +37,7 @@ public sealed class SimulatedDatabase : SimulationAdapter<DatabaseState>
         using var culture = new InvariantCultureScope(isWanted: true);
 
         // A scenario that was edited by hand can contain any bytes.
-        CommandType? type = CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> json) ? _commands.Find(name) : null;
+        DatabaseCommandType? type = CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> json) ? _commands.Find(name) : null;
         object? decoded = type?.Read(json);
         if (Reply.ReadRejection(reply) is not { } rejection)
             return new(decoded, type?.ReadReply(Reply.ResultOf(reply).Span), Failure: null, ReachedHandler: type is not null);

@@ -20,7 +20,7 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
     private readonly SqliteConnection? _connection;
     private readonly MemoryStream _buffer = new();
     private readonly BinaryWriter _writer;
-    private readonly IEnumerator<RecordKind> _records;
+    private readonly IEnumerator<SnapshotRecordKind> _records;
     private int _sent;
     private bool _isDisposed;
 
@@ -30,7 +30,7 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
     public DatabaseSnapshotWriter(DatabaseDirectory? directory, ReaderSet? readers = null, bool includesEverything = false)
     {
         _writer = new BinaryWriter(_buffer);
-        _writer.Write(SnapshotFormat.Header);
+        _writer.Write(DatabaseSnapshotFormat.Header);
         _records = WriteRecords().GetEnumerator();
         if (directory is null) return;
 
@@ -102,34 +102,34 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
     }
 
     /// <summary>Each step writes the content of one record, and yields its kind.</summary>
-    private IEnumerable<RecordKind> WriteRecords()
+    private IEnumerable<SnapshotRecordKind> WriteRecords()
     {
         if (_connection?.SelectNumber("PRAGMA user_version") is > 0 and long version)
         {
             yield return Statement($"PRAGMA user_version = {version}");
             var rules = RuleSet.RecordedIn(_connection);
             if (rules.IsCurrent) yield return Statement(RuleSet.RecordSql);
-            foreach (RecordKind record in WriteSchema(_connection)) yield return record;
+            foreach (SnapshotRecordKind record in WriteSchema(_connection)) yield return record;
             foreach (TableLayout table in TableLayout.ReadAll(_connection))
             {
-                foreach (RecordKind record in WriteRows(_connection, table, rules.SnapshotsStoredColumns || _includesEverything)) yield return record;
+                foreach (SnapshotRecordKind record in WriteRows(_connection, table, rules.SnapshotsStoredColumns || _includesEverything)) yield return record;
             }
 
             // Inserting the rows has set the AUTOINCREMENT counters, but the stored ones may be higher.
             yield return Statement("DELETE FROM sqlite_sequence");
-            foreach (RecordKind record in WriteRows(_connection, TableLayout.Read(_connection, "sqlite_sequence"))) yield return record;
+            foreach (SnapshotRecordKind record in WriteRows(_connection, TableLayout.Read(_connection, "sqlite_sequence"))) yield return record;
         }
 
         if (_includesEverything && _connection is not null)
         {
-            foreach (RecordKind record in WriteRows(_connection, TableLayout.Read(_connection, WriteConnection.ReceiptTable))) yield return record;
+            foreach (SnapshotRecordKind record in WriteRows(_connection, TableLayout.Read(_connection, WriteConnection.ReceiptTable))) yield return record;
         }
 
-        yield return RecordKind.End;
+        yield return SnapshotRecordKind.End;
     }
 
     /// <summary>The order of creation is kept, because it decides the order of triggers, and which of two equally good indexes a query uses.</summary>
-    private IEnumerable<RecordKind> WriteSchema(SqliteConnection connection)
+    private IEnumerable<SnapshotRecordKind> WriteSchema(SqliteConnection connection)
     {
         const string Sql = $"""
             SELECT name, sql, type = 'table' AND rootpage = 0 FROM sqlite_schema
@@ -140,13 +140,13 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
             // CREATE VIRTUAL TABLE would also create and fill the tables that hold its data, which the snapshot contains as ordinary tables.
             yield return Statement(isVirtual ? "INSERT INTO sqlite_schema VALUES ('table', ?1, ?1, 0, ?2)" : sql);
             if (!isVirtual) continue;
-            SnapshotFormat.WriteText(_writer, name);
-            SnapshotFormat.WriteText(_writer, sql);
-            yield return RecordKind.Row;
+            DatabaseSnapshotFormat.WriteText(_writer, name);
+            DatabaseSnapshotFormat.WriteText(_writer, sql);
+            yield return SnapshotRecordKind.Row;
         }
     }
 
-    private IEnumerable<RecordKind> WriteRows(SqliteConnection connection, TableLayout table, bool withStoredColumns = false)
+    private IEnumerable<SnapshotRecordKind> WriteRows(SqliteConnection connection, TableLayout table, bool withStoredColumns = false)
     {
         yield return Statement(table.InsertSql(withStoredColumns));
         bool isUtf16 = connection.Select("PRAGMA encoding", static row => row.GetString(0)) is not ["UTF-8"];
@@ -158,18 +158,18 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
             {
                 // Only an imported file can be in UTF-16. Asking for the length makes SQLite convert the text to UTF-8.
                 if (isUtf16 && raw.sqlite3_column_type(rows, column) == raw.SQLITE_TEXT) raw.sqlite3_column_bytes(rows, column);
-                SnapshotFormat.WriteValue(_writer, rows, column);
+                DatabaseSnapshotFormat.WriteValue(_writer, rows, column);
             }
 
-            yield return RecordKind.Row;
+            yield return SnapshotRecordKind.Row;
         }
 
         connection.Check(result);
     }
 
-    private RecordKind Statement(string sql)
+    private SnapshotRecordKind Statement(string sql)
     {
         _writer.Write(sql);
-        return RecordKind.Statement;
+        return SnapshotRecordKind.Statement;
     }
 }

@@ -43,7 +43,7 @@ internal sealed partial class TableLoader : IDisposable
         long start = row.BaseStream.Position;
         for (int i = 0, count = raw.sqlite3_bind_parameter_count(_insert); i < count; i++)
         {
-            bool isWholeReal = SnapshotFormat.BindValue(row, _connection, _insert, i + 1);
+            bool isWholeReal = DatabaseSnapshotFormat.BindValue(row, _connection, _insert, i + 1);
             if (!isWholeReal || _usesAlias || !_prefersIntegers.ElementAtOrDefault(i)) continue;
             _insert.Dispose();
             _insert = PrepareAlias();

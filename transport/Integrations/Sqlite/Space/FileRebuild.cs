@@ -63,7 +63,7 @@ internal static class FileRebuild
         old.Run(Connections.DurabilityPragmas);
         if (old.SelectNumber("PRAGMA wal_checkpoint(TRUNCATE)") != 0) return false;
         Directory.CreateDirectory(staging.Path);
-        using (var reader = new SnapshotReader(staging))
+        using (var reader = new DatabaseSnapshotReader(staging))
         using (var writer = new DatabaseSnapshotWriter(directory, includesEverything: true))
         {
             for (var piece = new ArrayBufferWriter<byte>(); writer.WriteNext(piece); piece.ResetWrittenCount()) reader.Read(piece.WrittenSpan);

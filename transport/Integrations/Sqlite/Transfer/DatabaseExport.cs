@@ -61,7 +61,7 @@ internal static class DatabaseExport
     {
         var staging = new DatabaseDirectory($"{path}.incomplete-{Path.GetRandomFileName()}", isScratch: true);
         RealDisk.MakeDirectory(staging.Path);
-        using var reader = new SnapshotReader(staging);
+        using var reader = new DatabaseSnapshotReader(staging);
         using (var spool = new FileStream(
             Path.Combine(staging.Path, "rows"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose))
         {

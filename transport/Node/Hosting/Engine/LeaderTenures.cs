@@ -5,14 +5,14 @@ using DEngine.Threads;
 namespace DEngine.Engine;
 
 /// <summary>Tells the node's leader services when they may run, and transfers leadership on their behalf. Thread-safe.</summary>
-internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MembershipAdmin orders, LeaderServices services)
+internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MembershipAdmin orders, HostedLeaderServices services)
 {
     public NodeContext Context => context;
 
     public ClusterView View => view;
 
     /// <summary>The services that are running or hung.</summary>
-    public LeaderServices Services => services;
+    public HostedLeaderServices Services => services;
 
     /// <summary>Returns the term in which a service may run and the minimum time that it has left, or null if it may not run.</summary>
     /// <param name="service">

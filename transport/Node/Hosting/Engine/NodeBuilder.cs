@@ -43,7 +43,7 @@ internal sealed class NodeBuilder
     private readonly LateBound<TcpPort> _port = new();
 
     private readonly StopState _stop = new();
-    private readonly LeaderServices _leaderServices = new();
+    private readonly HostedLeaderServices _leaderServices = new();
     private readonly AsyncSignal<RealThreads> _directoryDue = new();
     private readonly EngineStorage _storage;
     private readonly SafeLoggerFactory _loggers;

@@ -82,7 +82,7 @@ internal static class NodeOpener
 
     private static async Task<NodeParts> OpenStorageAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
     {
-        Listeners listener = services.ClientListeners ?? await NodePorts.ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
+        Listeners listener = services.ClientListeners ?? await EnginePorts.ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
         try
         {

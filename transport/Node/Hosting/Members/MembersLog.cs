@@ -37,7 +37,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     public bool IsMemFirst { get; init; }
 
-    public LeaderLog Leading { get; } = new(self, loggers);
+    public LeaderEventLog Leading { get; } = new(self, loggers);
 
     /// <summary>The reason why this node is not yet a member at its address, or cannot be elected. Null if no reason is known. Thread-safe.</summary>
     public string? WhyNotJoined => _whyNotJoined;

@@ -15,7 +15,7 @@ namespace DEngine.Engine;
 /// Handles the admin requests that the leader executes: membership changes, leadership transfers, member replacements and feature level upgrades. Thread-safe.
 /// </summary>
 internal sealed class MembershipAdmin(
-    NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, LeaderServices leaderServices)
+    NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, HostedLeaderServices leaderServices)
 {
     public static MemberOrder JoinOrder(uint node, string? address) =>
         MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address)

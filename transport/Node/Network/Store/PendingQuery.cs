@@ -62,7 +62,7 @@ internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse
 /// <summary>A read whose caller holds a task. While there is no leader, it is retried until its deadline.</summary>
 internal sealed class PendingQuery<T>(
     StoreService service, Caller caller, StoreRequest request, ReadConsistency consistency, Func<ReadResult, T> resultOf, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedResponse
+    : PendingRequest<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedResponse
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 

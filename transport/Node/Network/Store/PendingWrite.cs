@@ -43,7 +43,7 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 /// <summary>A command in the node's own session, from its admission to its response.</summary>
 [SuppressMessage("Design", "CA1031", Justification = "Every exception is passed on to the caller's task.")]
 internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedResponse, IRequestSubject, IUnappliedWrite
+    : PendingRequest<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedResponse, IRequestSubject, IUnappliedWrite
 {
     /// <summary>If the event loop has not responded to a cancellation within this time, it is hung, and the outcome is unknown.</summary>
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);

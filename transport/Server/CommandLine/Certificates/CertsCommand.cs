@@ -51,12 +51,12 @@ internal sealed class CertsCommand(Terminal terminal)
         IssuedCertificate user = authority.Issue(client, [], from, until);
         List<(string Name, string Text)> files =
         [
-            (CertificateFiles.Authority, authority.Root.Certificate),
+            (CertificateFileWriter.Authority, authority.Root.Certificate),
             ("node.pem", node.Certificate), ("node-key.pem", node.Key), ("client.pem", user.Certificate), ("client-key.pem", user.Key),
         ];
         if (parsed.GetValue(_keepsKey))
-            files.Add((CertificateFiles.AuthorityKey, authority.Root.Key));
-        if (CertificateFiles.Write(directory, files, "specify a new directory") is { } failure)
+            files.Add((CertificateFileWriter.AuthorityKey, authority.Root.Key));
+        if (CertificateFileWriter.Write(directory, files, "specify a new directory") is { } failure)
             return terminal.Fail(ExitCode.UsageError, failure);
 
         terminal.Out.WriteLine($"""

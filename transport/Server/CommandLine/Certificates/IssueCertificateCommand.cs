@@ -11,7 +11,7 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
 {
     private readonly Argument<string> _directory = new("DIRECTORY")
     {
-        Description = $"The directory that contains the certificate authority (CA): {CertificateFiles.Authority} and {CertificateFiles.AuthorityKey}",
+        Description = $"The directory that contains the certificate authority (CA): {CertificateFileWriter.Authority} and {CertificateFileWriter.AuthorityKey}",
     };
     private readonly Argument<string> _name = new("NAME")
     {
@@ -68,7 +68,7 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
         DateTimeOffset until = authority.Until < now.AddDays(days) ? authority.Until : now.AddDays(days);
         IssuedCertificate issued = authority.Issue(name, hosts, now - CertificateTerms.Backdating, until);
         (string certificate, string key) = ($"{name}.pem", $"{name}-key.pem");
-        if (CertificateFiles.Write(target, [(certificate, issued.Certificate), (key, issued.Key)],
+        if (CertificateFileWriter.Write(target, [(certificate, issued.Certificate), (key, issued.Key)],
             "specify another NAME, or a new directory with --out") is { } failure)
             return terminal.Fail(ExitCode.UsageError, failure);
 
@@ -79,7 +79,7 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
 
     private static CertificateAuthority Load(string directory)
     {
-        (string certificates, string key) = (Path.Combine(directory, CertificateFiles.Authority), Path.Combine(directory, CertificateFiles.AuthorityKey));
+        (string certificates, string key) = (Path.Combine(directory, CertificateFileWriter.Authority), Path.Combine(directory, CertificateFileWriter.AuthorityKey));
         if (File.Exists(certificates) && !File.Exists(key))
             throw Refusal(
                 $"{key} is missing, and a certificate cannot be issued without the CA's private key. `dengine certs init` writes it only with --keep-ca-key");

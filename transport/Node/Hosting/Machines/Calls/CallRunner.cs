@@ -22,7 +22,7 @@ internal sealed class CallRunner : IHandlerRunner
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock = new();
     private readonly AsyncSignal<RealThreads> _changed = new();
-    private readonly LeaderServices _leaderServices;
+    private readonly HostedLeaderServices _leaderServices;
     private readonly HostedMachine _machine;
     private readonly CallBinding _handler;
     private readonly CallType _type;
@@ -31,7 +31,7 @@ internal sealed class CallRunner : IHandlerRunner
     private int _tasks;
 
     /// <exception cref="InvalidOperationException">The service would never make such a call.</exception>
-    public CallRunner(NodeContext context, LeaderServices leaderServices, HostedMachine machine, CallBinding handler)
+    public CallRunner(NodeContext context, HostedLeaderServices leaderServices, HostedMachine machine, CallBinding handler)
     {
         ServiceCore service = machine.Service!;
         (_leaderServices, _machine, _handler) = (leaderServices, machine, handler);

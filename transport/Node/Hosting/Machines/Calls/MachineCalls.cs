@@ -5,7 +5,7 @@ using DEngine.StateMachines;
 namespace DEngine.Calls;
 
 /// <summary>The handlers that this node's application has for one service's external calls. Thread-safe.</summary>
-internal sealed class MachineCalls(NodeContext context, LeaderServices leaderServices, HostedMachine machine, CallHandlers? handlers)
+internal sealed class MachineCalls(NodeContext context, HostedLeaderServices leaderServices, HostedMachine machine, CallHandlers? handlers)
 {
     public IReadOnlyList<CallRunner> Runners { get; } = [.. (handlers?.All ?? []).Select(handler => new CallRunner(context, leaderServices, machine, handler))];
 

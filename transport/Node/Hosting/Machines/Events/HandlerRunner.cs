@@ -19,13 +19,13 @@ internal sealed class HandlerRunner : IHandlerRunner
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock = new();
     private readonly AsyncSignal<RealThreads> _progressed = new();
-    private readonly LeaderServices _leaderServices;
+    private readonly HostedLeaderServices _leaderServices;
     private readonly HostedMachine _machine;
     private readonly HandlerCursor _cursor;
     private readonly HandlerCall<StoredEvent> _call;
     private readonly TimeSpan _stuckAfter;
 
-    public HandlerRunner(NodeContext context, LeaderServices leaderServices, HostedMachine machine, HandlerRegistration handler, TimeSpan stuckAfter)
+    public HandlerRunner(NodeContext context, HostedLeaderServices leaderServices, HostedMachine machine, HandlerRegistration handler, TimeSpan stuckAfter)
     {
         ServiceCore service = machine.Service!;
         (_leaderServices, _machine, _stuckAfter, Id) = (leaderServices, machine, stuckAfter, handler.Id);

@@ -12,7 +12,7 @@ internal sealed class MachineHandlers
     /// <summary>
     /// Creates the runners, and tells the state machine which handlers this node registers in the log when it leads. Call it before the node starts.
     /// </summary>
-    public MachineHandlers(NodeContext context, LeaderServices leaderServices, HostedMachine machine, StoredEventOptions options)
+    public MachineHandlers(NodeContext context, HostedLeaderServices leaderServices, HostedMachine machine, StoredEventOptions options)
     {
         (Name, Service) = (machine.Name, machine.Service!);
         Runners = [.. options.Handlers.Select(handler => new HandlerRunner(context, leaderServices, machine, handler, options.StuckAfter))];

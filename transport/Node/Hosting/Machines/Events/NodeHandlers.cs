@@ -19,7 +19,7 @@ internal sealed partial class NodeHandlers
     private readonly ClusterBoard _board;
 
     /// <exception cref="InvalidOperationException">The options name a state machine that is missing, or stores no events.</exception>
-    public NodeHandlers(NodeContext context, ClusterBoard board, HostedMachines machines, LeaderServices leaderServices)
+    public NodeHandlers(NodeContext context, ClusterBoard board, HostedMachines machines, HostedLeaderServices leaderServices)
     {
         (_context, _board) = (context, board);
         EngineServices services = context.Services;

@@ -4,7 +4,7 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Reporting;
 
 /// <summary>Prints the progress of a run, and its results as Markdown tables.</summary>
-internal static class Terminal
+internal static class TerminalReport
 {
     /// <summary>The figures by which the builds are compared, in the order of the table.</summary>
     private static readonly string[] Compared =

@@ -6,7 +6,7 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Etcd;
 
 /// <summary>Compares DEngine with etcd on this machine. bench/README.md describes the method.</summary>
-internal static class EtcdCommand
+internal static class EtcdBenchCommand
 {
     /// <summary>
     /// Runs the comparison. Returns 0 if every request succeeded. Returns 1 if a request failed, a result is worse than the release's, or the run could not
@@ -55,9 +55,9 @@ internal static class EtcdCommand
 
         JsonFiles.Write(results, options.Output);
         string page = Path.Combine(options.Output, "index.html");
-        File.WriteAllText(page, Page.Render(results));
+        File.WriteAllText(page, BenchReportPage.Render(results));
         File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
-        Terminal.WriteRatios(results);
+        TerminalReport.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
         return results.Failed == 0 && !results.BesideRelease.Any(line => line.Comparison.IsWorse is true) ? 0 : 1;
     }

@@ -22,7 +22,7 @@ namespace DEngine.Core.Leaders;
 /// <item><see cref="AdvanceCommit"/> commits it when a quorum has stored it. The leader counts only when its own write is durable.</item>
 /// </list>
 /// </remarks>
-internal sealed class Leadership
+internal sealed class LeaderState
 {
     private readonly RaftState _state;
     private readonly ILeaderHost _host;
@@ -40,7 +40,7 @@ internal sealed class Leadership
     /// <param name="backoff">The delays that the node's earlier terms have left.</param>
     /// <param name="followers">New progress records for all other members. The host keeps them in step with the configuration.</param>
     /// <param name="term">The term that the node has won.</param>
-    public Leadership(RaftState state, ILeaderHost host, Timekeeper time, StepDownBackoff backoff, ProgressTracker followers, long term)
+    public LeaderState(RaftState state, ILeaderHost host, Timekeeper time, StepDownBackoff backoff, ProgressTracker followers, long term)
     {
         (_state, _host, _time, _followers) = (state, host, time, followers);
         _log = new LeaderLog(state, host, time, term);

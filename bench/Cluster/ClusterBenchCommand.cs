@@ -6,7 +6,7 @@ namespace DEngine.Bench.Cluster;
 /// <summary>
 /// Generates load on three real servers from a separate process, and on three engines embedded in that process. It prints its measurements, and has no targets.
 /// </summary>
-internal sealed class ClusterCommand(TimeSpan duration)
+internal sealed class ClusterBenchCommand(TimeSpan duration)
 {
     private const int Many = 100;
 
@@ -18,7 +18,7 @@ internal sealed class ClusterCommand(TimeSpan duration)
     /// <summary>Runs the scenarios. Returns 0 if all of them ran, or 130 if the run was interrupted.</summary>
     public static Task<int> RunAsync(string executable, TimeSpan duration) => UntilInterruptedAsync(async stop =>
     {
-        var command = new ClusterCommand(duration);
+        var command = new ClusterBenchCommand(duration);
         await command.LoadServersAsync(executable, stop);
         await GuideScenarios.RunAsync(executable, WarmUp, duration, stop);
         await new StalledFollower(WarmUp, duration).RunAsync(executable, stop);
@@ -96,14 +96,14 @@ internal sealed class ClusterCommand(TimeSpan duration)
     private static async Task RunAllAsync(
         LoadGenerator generator, string how, Func<int, Request> put, Func<int, Request> get, CancellationToken cancellationToken)
     {
-        Scenario[] scenarios =
+        ClusterScenario[] scenarios =
         [
             new($"{how}: put, 1 writer", 1, put),
             new($"{how}: put, {Many} writers", Many, put),
             new($"{how}: linearizable get, 1 reader", 1, get),
             new($"{how}: linearizable get, {Many} readers", Many, get),
         ];
-        foreach (Scenario scenario in scenarios)
+        foreach (ClusterScenario scenario in scenarios)
         {
             ResultTable.WriteName(scenario.Name);
             ResultTable.WriteRest(await generator.RunAsync(scenario, cancellationToken));

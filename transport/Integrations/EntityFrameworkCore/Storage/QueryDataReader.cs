@@ -8,7 +8,7 @@ using SQLitePCL;
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
-internal sealed class QueryReader(SqliteDataReader rows, QueryConnection connection) : DbDataReader
+internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection) : DbDataReader
 {
     public override int Depth => rows.Depth;
 
@@ -24,7 +24,7 @@ internal sealed class QueryReader(SqliteDataReader rows, QueryConnection connect
 
     public override object this[string name] => rows[name];
 
-    public static QueryReader Execute(SqliteCommand command, QueryConnection connection) =>
+    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection) =>
         new(Guard(connection, command, static query => query.ExecuteReader()), connection);
 
     public override bool Read() => Guard(connection, rows, static reader => reader.Read());

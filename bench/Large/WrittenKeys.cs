@@ -4,7 +4,7 @@ namespace DEngine.Bench.Large;
 /// Tracks the versions that a store may hold for each key: Acknowledged &lt;= stored &lt;= Sent, where version 0 means no value. A key has one writer at a
 /// time.
 /// </summary>
-internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
+internal sealed record WrittenKeys(int ValueBytes, int[] Acknowledged, int[] Sent)
 {
     public int Keys => Sent.Length;
 
@@ -15,9 +15,9 @@ internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
     /// <summary>The number of acknowledged puts. Each one increments a version by one.</summary>
     public long Puts => Acknowledged.Sum(version => (long)version);
 
-    public static Ledger OfKeys(int keys, int valueBytes) => new(valueBytes, new int[keys], new int[keys]);
+    public static WrittenKeys OfKeys(int keys, int valueBytes) => new(valueBytes, new int[keys], new int[keys]);
 
-    public static Ledger OfLargeValues(int dataMb) =>
+    public static WrittenKeys OfLargeValues(int dataMb) =>
         OfKeys((int)Math.Ceiling(dataMb * 1e6 / (Records.KeyBytes + Records.LargeValueBytes)), Records.LargeValueBytes);
 
     /// <summary>Returns a random key that belongs to this writer, which is a key whose remainder modulo the number of writers is the writer's number.</summary>
@@ -27,10 +27,10 @@ internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
     /// Runs <paramref name="save"/>, and returns the versions that its backup may contain: everything that was acknowledged before it, and nothing that is sent
     /// after it.
     /// </summary>
-    public async Task<Ledger> AroundAsync(Func<Task> save)
+    public async Task<WrittenKeys> AroundAsync(Func<Task> save)
     {
         int[] before = [.. Acknowledged];
         await save();
-        return new Ledger(ValueBytes, before, [.. Sent]);
+        return new WrittenKeys(ValueBytes, before, [.. Sent]);
     }
 }

@@ -5,7 +5,7 @@ using DEngine.Storage.Disk;
 namespace DEngine.Server.CommandLine.Certificates;
 
 /// <summary>The directory that <c>certs</c> writes to.</summary>
-internal static class CertificateFiles
+internal static class CertificateFileWriter
 {
     public const string Authority = "ca.pem", AuthorityKey = "ca-key.pem";
 

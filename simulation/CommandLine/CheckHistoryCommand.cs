@@ -9,7 +9,7 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.CommandLine;
 
 /// <summary>Implements <c>check</c>, which checks a history from any source for linearizability.</summary>
-internal static class CheckCommand
+internal static class CheckHistoryCommand
 {
     private const string StandardInput = "-";
     private static readonly string[] Models = ["register", "cas", "kv"];

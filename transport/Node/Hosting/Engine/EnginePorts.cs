@@ -9,7 +9,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Engine;
 
 /// <summary>Opens the node's ports.</summary>
-internal static class NodePorts
+internal static class EnginePorts
 {
     /// <summary>Listens on every address of this machine that <c>listen_address</c> names.</summary>
     /// <param name="options">The validated options.</param>

@@ -1,7 +1,7 @@
 namespace DEngine.Engine;
 
 /// <summary>Tracks which of a node's leader services (<c>AddLeaderHostedService</c>) are running, and which are hung. Thread-safe.</summary>
-internal sealed class LeaderServices
+internal sealed class HostedLeaderServices
 {
     private readonly Lock _gate = new();
     private readonly List<Task> _runs = [];

@@ -11,7 +11,7 @@ namespace DEngine.Bench.Large;
 /// <summary>
 /// One connection to one node through etcd's API, which both systems serve. It retries requests that are rejected as overloaded, and no others.
 /// </summary>
-internal sealed class StoreClient : IDisposable
+internal sealed class LargeStoreClient : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMilliseconds(20);
 
@@ -19,9 +19,9 @@ internal sealed class StoreClient : IDisposable
     private readonly KV.KVClient _store;
     private long _retries;
 
-    public StoreClient(string endpoint)
+    public LargeStoreClient(string endpoint)
     {
-        _channel = Callers.OpenChannel(endpoint);
+        _channel = LoadCallers.OpenChannel(endpoint);
         _store = new KV.KVClient(_channel);
     }
 
@@ -41,7 +41,7 @@ internal sealed class StoreClient : IDisposable
         async Task<bool> ReadsAsync()
         {
             // Use a new connection for each attempt, so that the measured time includes no channel backoff.
-            using var client = new StoreClient(group.Endpoints[0]);
+            using var client = new LargeStoreClient(group.Endpoints[0]);
             try
             {
                 await client.GetAsync(0, isLocal: false, cancellationToken);
@@ -55,7 +55,7 @@ internal sealed class StoreClient : IDisposable
     }
 
     /// <summary>Puts the next version of each key in one transaction. The keys must be distinct.</summary>
-    public async Task PutAsync(Ledger ledger, IReadOnlyCollection<int> keys, CancellationToken cancellationToken)
+    public async Task PutAsync(WrittenKeys ledger, IReadOnlyCollection<int> keys, CancellationToken cancellationToken)
     {
         var request = new TxnRequest();
         foreach (int key in keys)

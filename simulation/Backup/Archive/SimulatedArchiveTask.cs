@@ -12,14 +12,14 @@ namespace DEngine.Simulation.Archives;
 /// <summary>
 /// An archive job in transit from one incarnation of a node to the archive and back. It may outlive the node's process, as a request to a server can.
 /// </summary>
-internal sealed class ArchiveTask
+internal sealed class SimulatedArchiveTask
 {
     private readonly SimulatedPages? _pages;
     private readonly ResourceLeakChecker _holdings;
     private ArchiveJob.Full? _uncaptured;
     private ReadOnlyMemory<byte> _backup;
 
-    public ArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
+    public SimulatedArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
         (Job, Position, Life, _pages, _holdings, _uncaptured) = (job, node.Position, node.Life, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;

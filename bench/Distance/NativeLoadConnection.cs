@@ -3,9 +3,9 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Bench.Distance;
 
-internal sealed class NativeConnection(string endpoint) : IStoreConnection
+internal sealed class NativeLoadConnection(string endpoint) : IStoreConnection
 {
-    private readonly DEngineClient _client = Callers.OpenClient(endpoint);
+    private readonly DEngineClient _client = LoadCallers.OpenClient(endpoint);
 
     public Task PutAsync(byte[] key, byte[] value) => _client.PutAsync(key, value).AsTask();
 

@@ -4,7 +4,7 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Library.Nodes;
 
 /// <summary>Times the proposals of one caller. Each node has its own loop around <see cref="Next"/>, so that no adapter allocates for each command.</summary>
-internal sealed class Caller(NodeLoad load, long endsAt, LatencyCounts latencies)
+internal sealed class TimedCaller(LoadTurn load, long endsAt, LatencyCounts latencies)
 {
     private long? _proposedAt;
     private long _commands;
@@ -14,11 +14,11 @@ internal sealed class Caller(NodeLoad load, long endsAt, LatencyCounts latencies
     public SqlOperation Sql => load.Sql;
 
     /// <summary>Runs one turn, and throws the exception of the first proposal that failed.</summary>
-    public static async Task<TurnResult> RunTurnAsync(ICounterNode node, NodeLoad load)
+    public static async Task<TurnResult> RunTurnAsync(ICounterNode node, LoadTurn load)
     {
         var latencies = new LatencyCounts();
         long startedAt = Stopwatch.GetTimestamp(), endsAt = startedAt + (long)(load.Seconds * Stopwatch.Frequency);
-        Caller[] callers = [.. Enumerable.Range(0, load.InFlight / load.BatchSize).Select(_ => new Caller(load, endsAt, latencies))];
+        TimedCaller[] callers = [.. Enumerable.Range(0, load.InFlight / load.BatchSize).Select(_ => new TimedCaller(load, endsAt, latencies))];
         await Task.WhenAll(callers.Select(caller => Task.Run(() => caller.RunAsync(node))));
         double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
         return new TurnResult(callers.Sum(caller => caller._commands), seconds, latencies.Take());

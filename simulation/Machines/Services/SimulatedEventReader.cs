@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// <summary>
 /// An event reader that resumes from its position at any node. It checks that it sees no gap and no duplicate, unless it is told that it cannot continue (U11).
 /// </summary>
-internal sealed class EventReader
+internal sealed class SimulatedEventReader
 {
     /// <summary>The event at <see cref="Position"/>, or null if the reader is before the first event.</summary>
     private StoredEvent? _last;
@@ -16,7 +16,7 @@ internal sealed class EventReader
     /// <summary>Returns true if the reader can see events of this type. One type of event is not exposed to it.</summary>
     public static bool IsVisible(string name) => name != nameof(AlarmService.Raised);
 
-    public void Inherit(EventReader old) => (Position, _last) = (old.Position, old._last);
+    public void Inherit(SimulatedEventReader old) => (Position, _last) = (old.Position, old._last);
 
     /// <param name="page">A node's response to a read from <see cref="Position"/>.</param>
     /// <param name="history">The event history of the branch that the node is on.</param>

@@ -13,7 +13,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// <param name="root">The path of the value, such as <c>state.Orders</c>.</param>
 /// <param name="rules">The JSON rules, or null to treat all equal values as identical, as for replies at feature level 0.1.</param>
 /// <param name="holes">The holes whose paths the comparison fills in.</param>
-internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? holes = null)
+internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>? holes = null)
 {
     private const string Changed = "comes back with another value. It must be a public property with init, or a parameter that the record's constructor keeps as it is";
     private const string Inexact = "comes back equal but not the same: with another scale, sign of zero, offset or kind. Let its JsonConverter keep that";

@@ -4,7 +4,7 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Reporting;
 
 /// <summary>Renders index.html, by inserting the results at the placeholders in page.html. The page needs no script and no other file.</summary>
-internal static class Page
+internal static class BenchReportPage
 {
     /// <summary>The rows of a plot, each identified by a word in the name of its case.</summary>
     private static readonly (string Word, string Label)[] Rows =
@@ -20,7 +20,7 @@ internal static class Page
 
     public static string Render(Results results)
     {
-        using var template = new StreamReader(typeof(Page).Assembly.GetManifestResourceStream("page.html")!);
+        using var template = new StreamReader(typeof(BenchReportPage).Assembly.GetManifestResourceStream("page.html")!);
         EtcdOptions options = results.Options;
         var parts = new Dictionary<string, string>
         {

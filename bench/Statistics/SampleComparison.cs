@@ -4,7 +4,7 @@ namespace DEngine.Bench.Statistics;
 /// <param name="Ratio">The build's figure divided by the reference's.</param>
 /// <param name="SelfRatio">The figure of the reference's second cluster divided by that of its first.</param>
 /// <param name="LowerIsBetter">Whether a lower figure is better, as it is for a time.</param>
-internal sealed record Comparison(Estimate Ratio, Estimate? SelfRatio, bool LowerIsBetter)
+internal sealed record SampleComparison(Estimate Ratio, Estimate? SelfRatio, bool LowerIsBetter)
 {
     /// <summary>The minimum number of rounds. Fewer rounds say too little about the error.</summary>
     public const int RoundsMin = 3;

@@ -9,7 +9,7 @@ namespace DEngine.Sqlite;
 /// Builds a new database from a snapshot, while the current one keeps serving. It needs no journal, because an incomplete file is never opened.
 /// </summary>
 /// <param name="directory">An empty directory.</param>
-internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestore
+internal sealed class DatabaseSnapshotReader(DatabaseDirectory directory) : IStateRestore
 {
     /// <summary>
     /// The rows have already passed their constraints and triggers. The table "unused" makes SQLite create sqlite_sequence, so that it exists on every node.
@@ -33,7 +33,7 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
     /// <summary>Creates the initial state in an empty directory, and returns that directory.</summary>
     public static DatabaseDirectory CreateEmpty(DatabaseDirectory directory)
     {
-        using var reader = new SnapshotReader(directory);
+        using var reader = new DatabaseSnapshotReader(directory);
         using var writer = new DatabaseSnapshotWriter(directory: null);
         for (var piece = new ArrayBufferWriter<byte>(); writer.WriteNext(piece); piece.ResetWrittenCount()) reader.Read(piece.WrittenSpan);
         return reader.TakeDirectory();
@@ -46,9 +46,9 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
         {
             if (_connection is null)
             {
-                if (!piece.StartsWith(SnapshotFormat.Header))
+                if (!piece.StartsWith(DatabaseSnapshotFormat.Header))
                     throw new InvalidDataException("The snapshot was not written by this version of DEngine.Sqlite. Run the program that wrote it.");
-                piece = piece[SnapshotFormat.Header.Length..];
+                piece = piece[DatabaseSnapshotFormat.Header.Length..];
                 _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWriteCreate);
                 _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_TRIGGER, false);
                 _connection.Run(Setup);
@@ -105,24 +105,24 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
 
     private void ReadRecord(SqliteConnection connection, BinaryReader reader)
     {
-        switch ((RecordKind)reader.ReadByte())
+        switch ((SnapshotRecordKind)reader.ReadByte())
         {
-            case RecordKind.Statement:
+            case SnapshotRecordKind.Statement:
                 EndStatement();
                 string sql = reader.ReadString();
                 if ((_table = TableLoader.TryCreate(connection, sql)) is not null) break;
                 _statement = connection.Prepare(sql);
                 if (raw.sqlite3_bind_parameter_count(_statement) == 0) connection.Run(_statement);
                 break;
-            case RecordKind.Row when _table is not null:
+            case SnapshotRecordKind.Row when _table is not null:
                 _table.Insert(reader);
                 break;
-            case RecordKind.Row when _statement is not null:
+            case SnapshotRecordKind.Row when _statement is not null:
                 for (int i = 1, count = raw.sqlite3_bind_parameter_count(_statement); i <= count; i++)
-                    SnapshotFormat.BindValue(reader, connection, _statement, i);
+                    DatabaseSnapshotFormat.BindValue(reader, connection, _statement, i);
                 connection.Run(_statement);
                 break;
-            case RecordKind.End:
+            case SnapshotRecordKind.End:
                 Complete(connection);
                 break;
             case var kind:

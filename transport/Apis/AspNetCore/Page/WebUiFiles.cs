@@ -3,7 +3,7 @@ using DEngine.Server.Http;
 namespace DEngine.Server.Page;
 
 /// <summary>Serves the files of the web UI, which are resources of this assembly, named by their paths.</summary>
-internal static class PageFiles
+internal static class WebUiFiles
 {
     private const string Folder = "/ui/";
     private const string Index = Folder + "index.html";
@@ -15,7 +15,7 @@ internal static class PageFiles
         + "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
     public static IReadOnlyList<string> Paths { get; } =
-        ["/ui", Folder, .. typeof(PageFiles).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Folder, StringComparison.Ordinal))];
+        ["/ui", Folder, .. typeof(WebUiFiles).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Folder, StringComparison.Ordinal))];
 
     public static Task ServeAsync(HttpContext context)
     {
@@ -28,7 +28,7 @@ internal static class PageFiles
         }
 
         string name = path == "/ui" ? Index : path;
-        using Stream file = typeof(PageFiles).Assembly.GetManifestResourceStream(name)!;
+        using Stream file = typeof(WebUiFiles).Assembly.GetManifestResourceStream(name)!;
         byte[] content = new byte[file.Length];
         file.ReadExactly(content);
         IHeaderDictionary headers = context.Response.Headers;

@@ -4,7 +4,7 @@ namespace DEngine.Sqlite;
 
 /// <summary>A type of command that a database can run.</summary>
 /// <param name="name">The name that identifies the type in the log.</param>
-internal abstract class CommandType(string name)
+internal abstract class DatabaseCommandType(string name)
 {
     private readonly List<(int Version, Func<object, bool> Applies)> _requirements = [];
 

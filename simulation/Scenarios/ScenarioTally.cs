@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Scenarios;
 /// Collects the counts that conditions use: frames by link and kind, and new leaders. It also records evidence that a line has had an effect.
 /// </summary>
 /// <param name="next">An optional watcher to which all notifications are forwarded.</param>
-internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
+internal sealed class ScenarioTally(IWorldWatcher? next) : IWorldWatcher
 {
     private readonly Dictionary<(Link Link, MessageKind Kind), long> _sent = [];
     private long _latestTerm;

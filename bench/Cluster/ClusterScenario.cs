@@ -10,4 +10,4 @@ internal delegate Task Request(int key);
 /// <param name="Workers">The number of workers, at least 1.</param>
 /// <param name="RequestOf">Returns the request that a given worker sends.</param>
 /// <param name="KeyCount">The number of keys from which each request picks one at random.</param>
-internal sealed record Scenario(string Name, int Workers, Func<int, Request> RequestOf, int KeyCount = Sizes.Keys);
+internal sealed record ClusterScenario(string Name, int Workers, Func<int, Request> RequestOf, int KeyCount = Sizes.Keys);

@@ -7,14 +7,14 @@ using Grpc.Net.Client;
 namespace DEngine.Bench.Etcd.Systems;
 
 /// <summary>The connections of a number of callers to one node, and the requests of each caller.</summary>
-internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Func<int, Request>? transact, Func<Task> close) : IAsyncDisposable
+internal sealed class LoadCallers(Func<int, Request> put, Func<int, Request> get, Func<int, Request>? transact, Func<Task> close) : IAsyncDisposable
 {
     private const int CallersPerConnection = 10;
 
     public static Keys Keys { get; } = KeysOf(LoadCase.UsualKeys);
 
     /// <summary>Connects the callers to a node. Only the native client supports a different number of keys.</summary>
-    public static Callers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null, int keys = LoadCase.UsualKeys)
+    public static LoadCallers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null, int keys = LoadCase.UsualKeys)
     {
         IEnumerable<int> connections = Enumerable.Range(0, (callers + CallersPerConnection - 1) / CallersPerConnection);
         return api switch
@@ -28,10 +28,10 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         };
     }
 
-    public static Callers Embedded(IKeyValueClient client)
+    public static LoadCallers Embedded(IKeyValueClient client)
     {
         var target = new KeyValueTarget(client) { Keys = Keys };
-        return new Callers(target.Put, target.Get, target.Transact, () => Task.CompletedTask);
+        return new LoadCallers(target.Put, target.Get, target.Transact, () => Task.CompletedTask);
     }
 
     /// <summary>Creates one HTTP/2 channel, which connects on its first call.</summary>
@@ -53,24 +53,24 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 
     private static Keys KeysOf(int count) => new(count, number => $"{number:D8}", LoadCase.UsualValueBytes, areStored: true);
 
-    private static Callers Native(DEngineClient[] clients, Keys keys)
+    private static LoadCallers Native(DEngineClient[] clients, Keys keys)
     {
         var target = new KeyValueTarget(clients) { Keys = keys };
-        return new Callers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
+        return new LoadCallers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
     }
 
     /// <summary>Creates callers whose put requests place orders with the shop service.</summary>
-    private static Callers Orders(DEngineClient[] clients) => new(
+    private static LoadCallers Orders(DEngineClient[] clients) => new(
         caller => Shop.RequestOf(clients[caller % clients.Length].Service(Shop.Name)), _ => throw new NotSupportedException("These callers only order."), transact: null,
         () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
 
-    private static Callers Http(HttpTarget target) => new(target.Put, target.Get, transact: null, () => Task.Run(target.Dispose));
+    private static LoadCallers Http(HttpTarget target) => new(target.Put, target.Get, transact: null, () => Task.Run(target.Dispose));
 
-    private static Callers Grpc(GrpcChannel[] channels)
+    private static LoadCallers Grpc(GrpcChannel[] channels)
     {
         KV.KVClient[] clients = [.. channels.Select(channel => new KV.KVClient(channel))];
         ByteString value = ByteString.CopyFrom(Keys.Value);
-        return new Callers(
+        return new LoadCallers(
             caller => key => clients[caller % clients.Length].PutAsync(new PutRequest { Key = KeyOf(key), Value = value }).ResponseAsync,
             caller => async key =>
             {

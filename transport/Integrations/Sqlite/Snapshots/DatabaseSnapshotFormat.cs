@@ -4,7 +4,7 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>The kinds of record in a snapshot. The values are stored.</summary>
-internal enum RecordKind : byte
+internal enum SnapshotRecordKind : byte
 {
     /// <summary>
     /// An SQL statement. One without parameters runs immediately. An INSERT can name stored generated columns; see <see cref="TableLoader"/>.
@@ -22,7 +22,7 @@ internal enum RecordKind : byte
 /// A snapshot is a header followed by records, and is cut into pieces without regard to them. A record is its length as a 32-bit integer, its kind, and its
 /// content. A value is SQLite's type code and its bytes. Backups contain this format, so later releases must still be able to read it.
 /// </summary>
-internal static class SnapshotFormat
+internal static class DatabaseSnapshotFormat
 {
     public static ReadOnlySpan<byte> Header => "DEngine.Sqlite 1\n"u8;
 

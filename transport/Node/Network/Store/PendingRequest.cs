@@ -5,7 +5,7 @@ using DEngine.Tracing;
 namespace DEngine.Network.Service;
 
 /// <summary>A request whose caller holds a task for it. The object is never reused, and leaves no registration on the caller's cancellation token.</summary>
-internal abstract class PendingCall<T>(CancellationToken cancellationToken) : CallSource<T>
+internal abstract class PendingRequest<T>(CancellationToken cancellationToken) : CallSource<T>
 {
     private CancellationTokenRegistration _registration;
 
@@ -24,7 +24,7 @@ internal abstract class PendingCall<T>(CancellationToken cancellationToken) : Ca
     protected void Listen()
     {
         if (!cancellationToken.CanBeCanceled) return;
-        _registration = cancellationToken.UnsafeRegister(static call => ((PendingCall<T>)call!).OnCancelled(), this);
+        _registration = cancellationToken.UnsafeRegister(static call => ((PendingRequest<T>)call!).OnCancelled(), this);
         if (Interlocked.Increment(ref _steps) == 2) _registration.Unregister();
     }
 

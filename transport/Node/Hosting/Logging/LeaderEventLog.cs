@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>The log lines about a leader that commits nothing, gives up leadership, or cannot finish a state transfer.</summary>
-internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
+internal sealed partial class LeaderEventLog(NodeId self, ILoggerFactory loggers)
 {
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
     private readonly MonotonicClock _clock = new();

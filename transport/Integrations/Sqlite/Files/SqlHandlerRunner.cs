@@ -10,7 +10,7 @@ namespace DEngine.Sqlite;
 /// Runs the application's handlers and migrations under the rules for SQL, each in a savepoint of the open transaction. A failure that every node has is
 /// returned, after a rollback to that savepoint. Any other failure is thrown, and the caller must roll the transaction back.
 /// </summary>
-internal sealed class HandlerRunner : IDisposable
+internal sealed class SqlHandlerRunner : IDisposable
 {
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
@@ -25,7 +25,7 @@ internal sealed class HandlerRunner : IDisposable
     private bool? _hasVirtualTables;
     private bool _isFullTextStateLoaded;
 
-    public HandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseSettings settings)
+    public SqlHandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseSettings settings)
     {
         var timeGuard = new CurrentTimeGuard(connection, own);
         (_connection, _own, _addFunctions) = (connection, own, settings.AddFunctions);
