@@ -7,9 +7,7 @@ namespace DEngine.Bench.Workloads;
 /// <summary>Keeps the history of a workload's store at a steady size, by using the compaction entry that a leader would write.</summary>
 internal static class Compaction
 {
-    /// <summary>
-    /// The number of puts between two compactions, which is about the same as with default settings. Each round of the allocation budget has one compaction.
-    /// </summary>
+    /// <summary>The number of puts between two compactions. Each round of the allocation budget has one compaction.</summary>
     public const int Interval = 10_000;
 
     /// <summary>Returns the payload of an entry that compacts everything but the last interval.</summary>

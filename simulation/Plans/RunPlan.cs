@@ -43,7 +43,10 @@ public sealed record RunPlan
     /// <summary>The latest time at which a node starts for the first time.</summary>
     public required TimeSpan FirstStartMax { get; init; }
 
-    /// <summary>The options of every node, except as modified by <see cref="TimeoutsOfFirst"/>.</summary>
+    /// <summary>
+    /// The base options of every node. <see cref="TimeoutsOfFirst"/> modifies them for the first node, and each node adds its own settings at startup, such as
+    /// its feature level and preferred leaders.
+    /// </summary>
     public required NodeOptions Node { get; init; }
 
     /// <summary>

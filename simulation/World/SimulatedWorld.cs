@@ -303,8 +303,8 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>
-    /// Checks that every node that has not restarted since it received a request has responded to it, and that every node that was asked to stop has stopped.
-    /// Call it when the cluster has settled.
+    /// Checks that every node without a lasting fault has responded to the requests that it received since its last restart, and has stopped if it was asked
+    /// to. Also checks that no member is still out of space for its log. Call it when the cluster has settled.
     /// </summary>
     public void CheckAnswers()
     {

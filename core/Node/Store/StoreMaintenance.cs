@@ -28,7 +28,10 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// <summary>A burst that is this late is expired without pauses.</summary>
     private const long BurstLatenessMsMax = 5000;
 
-    /// <summary>A compaction frees at least the limit divided by this number, so that not every write causes a compaction.</summary>
+    /// <summary>
+    /// A compaction frees up to the limit divided by this number beyond what the limit requires, so that not every write causes a compaction. See also
+    /// <see cref="SlackChangesMax"/>.
+    /// </summary>
     private const int SlackShare = 32;
 
     /// <summary>

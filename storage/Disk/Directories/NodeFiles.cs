@@ -9,7 +9,10 @@ internal static class NodeFiles
 {
     private const int NumberDigits = 16;
 
-    /// <summary>Whether a node or a restore of any release creates a file with this name.</summary>
+    /// <summary>
+    /// Whether the name is that of a node's data file in any release, or of a leftover from a restore. The lock file, the startup reserve and the markers of an
+    /// unfinished restore or recovery are not included.
+    /// </summary>
     public static bool Includes(string name) =>
         name is "identity" or "identity.new" or "identity.again" or "identity.own-log" or "identity.own-log-used" or "log-was-taken-away" or UnsyncedLossMarker.Name
         || IsRestoreLeftover(name) || IsNumbered(name, "wal-") || IsNumbered(name, "snapshot-") || Pages.PageName.IsScratch(name)

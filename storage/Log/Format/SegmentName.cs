@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Storage.Wal.Format;
 
-/// <summary>Names the log's files. The log ignores other files in the directory.</summary>
+/// <summary>Names the log's segment files. A file with any other name is not treated as a segment.</summary>
 internal static class SegmentName
 {
     private const string Prefix = "wal-";

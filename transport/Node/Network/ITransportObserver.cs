@@ -45,7 +45,8 @@ public interface ITransportObserver
     void OnConnectionFailed(string source, Exception fault);
 
     /// <summary>
-    /// Called when new connections cannot be accepted at the moment. It is called at most once a minute, or once until they can be accepted again.
+    /// Called when accepting a connection fails, the connection limit is reached, or client connections are closed to free memory. An accept failure is
+    /// reported once until an accept succeeds. Each of the other causes is reported at most once a minute.
     /// </summary>
     void OnListenerTrouble(string reason);
 }

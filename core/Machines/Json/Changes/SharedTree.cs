@@ -33,7 +33,9 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
             : null;
     }
 
-    /// <summary>Returns the items outside the shared subtrees. Each list is in the order of its collection.</summary>
+    /// <summary>
+    /// Returns the items outside the shared subtrees, each list in the order of its collection. If the new tree has no such items, both lists are empty.
+    /// </summary>
     public (List<ChangedItem> Before, List<ChangedItem> Now) Differences(object before, object now)
     {
         (object oldTop, object freshTop) = Descend(root.GetValue(before)!, root.GetValue(now)!);

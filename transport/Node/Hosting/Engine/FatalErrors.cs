@@ -4,7 +4,8 @@ namespace DEngine.Engine;
 internal sealed class FatalErrors(NodeContext context, EngineStorage storage, ClusterBoard board, StopState stop)
 {
     /// <summary>
-    /// Reports a fatal error. The first one stops the node: pending requests get a response, and the host is notified. Later ones are only logged.
+    /// Reports a fatal error. The first one stops the node: pending requests get a response, and the host's <c>OnFatal</c> handler is called. If there is no
+    /// handler, the process is terminated immediately. Later errors are only logged.
     /// </summary>
     public void Report(Exception error)
     {
