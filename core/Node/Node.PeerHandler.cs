@@ -47,7 +47,7 @@ public sealed partial class Node
                     node.Preference.OnValueRequest(from);
                     node._donor?.OnRequest(from, m, attachment.Bytes);
                     break;
-                case ValueResponse m: node._pages?.OnValueResponse(m, attachment.Bytes); break;
+                case ValueAnswer m: node._pages?.OnValueResponse(m, attachment.Bytes); break;
                 case FillRequest m: node._gaps.OnRequest(from, m); break;
                 case FillAnswer m: node._gaps.OnResponse(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node._reader.OnRequest(from, m, now); break;

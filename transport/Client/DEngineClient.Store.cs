@@ -111,7 +111,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
             client.OnReadAnswer(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
         }
 
-        public bool OnQueryResponse(in ClientQueryResponse message, ReadOnlySpan<byte> answer)
+        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer)
         {
             if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
             if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } refusal)

@@ -145,7 +145,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
             $"{fetch.Corruption}. The store therefore cannot read a key's value that it needs to apply a committed log entry. {PageAdvice.ForLoneNode}");
     }
 
-    public void OnValueResponse(in ValueResponse answer, ReadOnlySpan<byte> value)
+    public void OnValueResponse(in ValueAnswer answer, ReadOnlySpan<byte> value)
     {
         if (_repair.OnAnswer(answer, value)) (_stuckIn, _fetchAgainAt, _hasRepairedDuringFetch) = (null, null, true);
     }

@@ -53,7 +53,7 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     }
 
     /// <returns>Whether a value that was lost can be read again.</returns>
-    public bool OnAnswer(in ValueResponse answer, ReadOnlySpan<byte> value)
+    public bool OnAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
     {
         _hasHeardAnswer = true;
         return _window.TryGetValue(answer.Digest, out Row lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest

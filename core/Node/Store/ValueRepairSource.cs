@@ -38,7 +38,7 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
 {
     public NodeId Peer => peer;
 
-    public ValueResponse Answer => new(request.Digest);
+    public ValueAnswer Answer => new(request.Digest);
 
     public long Bytes => (long)key.Length + request.Length;
 

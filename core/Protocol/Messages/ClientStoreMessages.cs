@@ -24,13 +24,13 @@ internal readonly record struct ClientQuery(ulong Id, ReadConsistency Consistenc
 /// The response to a <see cref="ClientQuery"/>, or one page of the response to a <see cref="ClientScan"/>. If the read was served, a <see cref="StoreResponse"/>
 /// is attached. From wire version 5 on, it is also the response to any read that a quota rejected, with the <see cref="Rejection"/> attached.
 /// </summary>
-internal readonly record struct ClientQueryResponse(ulong Id, ReadStatus Status) : IMessage<ClientQueryResponse>
+internal readonly record struct ClientAnswer(ulong Id, ReadStatus Status) : IMessage<ClientAnswer>
 {
     public static MessageKind Kind => MessageKind.ClientAnswer;
 
-    public static ClientQueryResponse Read(ref BodyReader body)
+    public static ClientAnswer Read(ref BodyReader body)
     {
-        var message = new ClientQueryResponse(body.UInt64(), body.Enum<ReadStatus>());
+        var message = new ClientAnswer(body.UInt64(), body.Enum<ReadStatus>());
         body.Attachment();
         return message;
     }

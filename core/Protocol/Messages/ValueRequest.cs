@@ -30,15 +30,15 @@ internal readonly record struct ValueRequest(long Revision, ulong Digest, int Le
 
 /// <summary>The response to a <see cref="ValueRequest"/>, from a member that has the version. The value is attached.</summary>
 /// <param name="Digest">The digest from the request.</param>
-internal readonly record struct ValueResponse(ulong Digest) : IPeerMessage<ValueResponse>
+internal readonly record struct ValueAnswer(ulong Digest) : IPeerMessage<ValueAnswer>
 {
     public static MessageKind Kind => MessageKind.ValueAnswer;
 
     public TermRule SentIn => TermRule.Any;
 
-    public static ValueResponse Read(ref BodyReader body)
+    public static ValueAnswer Read(ref BodyReader body)
     {
-        var message = new ValueResponse(body.UInt64());
+        var message = new ValueAnswer(body.UInt64());
         _ = body.Attachment();
         return message;
     }

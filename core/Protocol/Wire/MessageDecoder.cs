@@ -72,7 +72,7 @@ public sealed partial class MessageDecoder
             MessageKind.StateRequest => Read<StateRequest, THandler>(ref body, ref handler),
             MessageKind.StateChunk => Read<StateChunk, THandler>(ref body, ref handler),
             MessageKind.ValueRequest => Read<ValueRequest, THandler>(ref body, ref handler),
-            MessageKind.ValueAnswer => Read<ValueResponse, THandler>(ref body, ref handler),
+            MessageKind.ValueAnswer => Read<ValueAnswer, THandler>(ref body, ref handler),
             MessageKind.ArchiveNotice => Read<ArchiveNotice, THandler>(ref body, ref handler),
             MessageKind.LoginNotice => Read<LoginNotice, THandler>(ref body, ref handler),
             _ => Reject(kind),

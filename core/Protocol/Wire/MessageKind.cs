@@ -102,7 +102,7 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ValueRequest"/> with the key, between peers.</summary>
     ValueRequest = 44,
 
-    /// <summary><see cref="Messages.ValueResponse"/> with the value, between peers.</summary>
+    /// <summary><see cref="Messages.ValueAnswer"/> with the value, between peers.</summary>
     ValueAnswer = 45,
 
     /// <summary><see cref="Messages.ArchiveNotice"/>, leader to member.</summary>
@@ -153,7 +153,7 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientEntry"/> with the value, node to client; from wire version 3.</summary>
     ClientEntry = 84,
 
-    /// <summary><see cref="Messages.ClientQueryResponse"/> with the query's result, node to client; from wire version 3.</summary>
+    /// <summary><see cref="Messages.ClientAnswer"/> with the query's result, node to client; from wire version 3.</summary>
     ClientAnswer = 85,
 
     /// <summary><see cref="Messages.ClientWatchHistory"/>, node to client; from wire version 3.</summary>

@@ -95,7 +95,7 @@ internal static class WireTargets
 
         public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => ClientLogin.TryRead(credentials, out _, out _);
 
-        public bool OnQueryResponse(in ClientQueryResponse message, ReadOnlySpan<byte> answer) => StoreCodec.TryReadResponse(answer.ToArray()) is not null;
+        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer) => StoreCodec.TryReadResponse(answer.ToArray()) is not null;
 
         public bool OnWatchBatch(in ClientWatchBatch message, ReadOnlySpan<byte> batch) => StoreCodec.TryReadBatch(batch.ToArray()) is not null;
 

@@ -202,8 +202,8 @@ internal sealed partial class ClientConnection
     {
         if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
         if (KnowsCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
-            MessageEncoder.Write(frames, new ClientQueryResponse(read.Id, status), new(cause));
-        else if (read.IsQuery) MessageEncoder.Write(frames, new ClientQueryResponse(read.Id, status));
+            MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
+        else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }

@@ -140,7 +140,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreResponse answer, bool hasRoom)
     {
         StoreCodec.Write(new FieldWriter(_attachment), answer);
-        return WriteWithAttachment(frames, new ClientQueryResponse(id, ReadStatus.Ready), hasRoom);
+        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasRoom);
     }
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
