@@ -77,7 +77,7 @@ public sealed class StatisticsTests
         }
     }
 
-    /// <summary>The machine's speed differs by up to 40% between rounds, and each turn is off by up to 10% besides.</summary>
+    /// <summary>Simulates a run in which the machine's speed varies by up to 40% between rounds, and each turn adds up to 10% of noise.</summary>
     private static Estimate RatioOfRun(int seed, int rounds, double truth)
     {
         var random = new Random(seed);
