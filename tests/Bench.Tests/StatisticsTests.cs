@@ -17,7 +17,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void One_round_has_no_error_and_is_not_judged()
+    public void A_single_round_has_no_error_estimate_and_gives_no_comparison_result()
     {
         Estimate once = Estimate.OfMean([0.5])!;
 
@@ -26,7 +26,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void A_rare_slow_turn_counts_with_its_whole_time() =>
+    public void A_rare_slow_turn_contributes_its_full_duration_to_the_rate() =>
         Assert.Equal(4000 / 13.0, Turns.RateOf([1000, 1000, 1000, 100]), precision: 6);
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class StatisticsTests
     [InlineData(1.15, false, 0.00, 0.00)]
     [InlineData(1.18, true, 0.90, 1.00)]
     [InlineData(0.85, true, 0.00, 0.00)]
-    public void A_real_loss_is_called_worse_and_noise_is_not(double truth, bool lowerIsBetter, double shareMin, double shareMax)
+    public void A_real_regression_is_reported_as_worse_and_noise_is_not(double truth, bool lowerIsBetter, double shareMin, double shareMax)
     {
         int worse = Enumerable.Range(0, Runs).Count(seed => new SampleComparison(RatioOfRun(seed, 24, truth), RatioOfRun(Runs + seed, 24, 1), lowerIsBetter).IsWorse is true);
 
@@ -53,7 +53,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void A_loss_is_not_worse_if_the_reference_differs_from_itself_as_much()
+    public void A_regression_is_not_reported_if_the_reference_differs_from_itself_by_as_much()
     {
         var loss = new Estimate(0.85, 0.01, 24);
 
@@ -62,7 +62,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void A_percentile_is_that_of_all_turns_together()
+    public void A_percentile_is_computed_over_the_requests_of_all_turns()
     {
         var counts = new LatencyCounts();
         int[][] turns = [TurnOf(990, milliseconds: 1), TurnOf(20, milliseconds: 80), TurnOf(5, milliseconds: 900)];
