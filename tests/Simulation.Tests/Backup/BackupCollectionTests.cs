@@ -12,7 +12,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Backups;
 
-/// <summary>A directory is not what the simulator knows of it, so that a right backup of it looks like a wrong one.</summary>
+/// <summary>Each test makes a directory differ from the simulator's record of it, so that a correct backup of it looks wrong.</summary>
 public sealed class BackupCollectionTests
 {
     private readonly Stage _stage = new();
@@ -51,7 +51,7 @@ public sealed class BackupCollectionTests
         _stage[2].Durable.OnRecovered(N2, found);
         Take();
 
-        // The node holds one more entry, and loses it again.
+        // The node stores one more entry, and then loses it.
         long last = found.Log.LastIndex;
         found.Log.Append(found.Log[last] with { Position = found.Log.Last with { Index = last + 1 } });
         _stage[2].Durable.OnSubmitted(BatchOf(found.Log[last + 1]), found.Log);

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Backups;
 
-/// <summary>A step of a restore is left out, or the backup is not what it is said to be.</summary>
+/// <summary>Each test omits a step of a restore, or uses a backup that does not match its description.</summary>
 public sealed class RestoredClusterTests
 {
     private readonly Stage _stage = new("propose n1; c0 put x 1; until c0 ok; wait 50ms; backup n1");
@@ -26,7 +26,7 @@ public sealed class RestoredClusterTests
     [Fact]
     public void A_restored_node_has_the_digest_that_the_entries_give()
     {
-        // The records are the same, so the model of the store does not notice it.
+        // The records stay the same, so the model of the store does not detect the change.
         Entry[] entries = [.. Backup.Entries];
         entries[1] = new Entry(entries[1].Position, entries[1].Kind, "another proposal"u8.ToArray());
         Red("BAK", "has another state or other sessions than the entries give", () => Restore(Backup with { Entries = entries }, nodes: 1));
@@ -46,7 +46,7 @@ public sealed class RestoredClusterTests
         right.Form();
         right.Meet(2, _stage[3].Copy());
 
-        // A directory of the new cluster does what one of the old cluster must not.
+        // A directory of the new cluster accepts entries, which a directory of the old cluster must not do.
         wrong.Form();
         Red("BAK", "and takes entries of the new one", () => wrong.Meet(2, wrong.TakeDirectory(2)));
     }
@@ -65,7 +65,7 @@ public sealed class RestoredClusterTests
         Red("BAK", "says that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
     }
 
-    /// <summary>The whole backup stands for a damaged one that verifier and restore do not notice.</summary>
+    /// <summary>The intact backup stands in for a corrupted one that neither verification nor the restore detects.</summary>
     [Fact]
     public void A_damaged_backup_neither_verifies_nor_is_restored()
     {

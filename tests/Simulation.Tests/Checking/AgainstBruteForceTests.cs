@@ -11,7 +11,7 @@ public sealed class AgainstBruteForceTests
 {
     private const int OperationsMax = 8;
 
-    /// <summary>What passes here passes everywhere. Change it to explore.</summary>
+    /// <summary>A fixed seed makes the results the same on every machine. Change it to explore other cases.</summary>
     private const string Seed = "20260729,1";
 
     private static readonly HistoryFunction[] AppendsMostly =
@@ -40,12 +40,12 @@ public sealed class AgainstBruteForceTests
             return verdict == (expected ? Verdict.Linearizable : Verdict.NotLinearizable);
         }).Check(Runs(3000));
 
-        // Both answers are asked for often, or the agreement would say little.
+        // Both verdicts must be common, or the agreement would prove little.
         Assert.InRange(linearizable, 300, 2700);
         Assert.InRange(not, 300, 2700);
     }
 
-    /// <summary>Strings that grow and are begun anew, of few texts that run into each other, with unknown outcomes.</summary>
+    /// <summary>Strings are appended to and reset, using a few fragments whose concatenations are ambiguous. Some outcomes are unknown.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
@@ -114,15 +114,15 @@ public sealed class AgainstBruteForceTests
             return bounded == free || bounded == Verdict.Undecided;
         });
 
-    /// <summary>As the attribute of the other properties says it.</summary>
+    /// <summary>The same settings as in the attributes of the other properties.</summary>
     private static Config Runs(int count) =>
         Config.QuickThrowOnFailure.WithMaxTest(count).WithStartSize(60).WithEndSize(100)
             .WithReplay(new Replay(new Rnd(20260729, 1), Microsoft.FSharp.Core.FSharpOption<int>.None));
 
     private static Arbitrary<int[]> Choices() => Gen.Choose(0, (1 << 24) - 1).ArrayOf().ToArbitrary();
 
-    // Each number is one event of one of four processes. Reads mostly give what an atomic copy of the key holds at their completion,
-    // operations mostly take effect there when they complete, so that both verdicts are common.
+    // Each number is one event of one of four processes. So that both verdicts are common, most reads return the value that an atomic
+    // copy of the key holds when they complete, and most other operations take effect on that copy when they complete.
     private static History Build(
         int[] choices, LinearizabilityModel model, int infoPercent, int strangePercent = 25, HistoryFunction[]? mix = null)
     {
@@ -195,7 +195,7 @@ public sealed class AgainstBruteForceTests
 
     private static History FirstEvents(History history, int count)
     {
-        // An operation that is later reported as failed stays left out: that it did not happen is known all along.
+        // An operation that later fails is omitted from every prefix, because the checker knows from the start that it had no effect.
         var failed = history.Operations.Where(o => o.Outcome == OperationResult.Fail)
             .SelectMany(o => new[] { o.InvokePosition, o.CompletePosition })
             .ToHashSet();

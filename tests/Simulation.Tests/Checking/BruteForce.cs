@@ -3,7 +3,7 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Tests.Checking;
 
-/// <summary>The definition of linearizability, carried out: tries every order. For a handful of operations.</summary>
+/// <summary>Applies the definition of linearizability directly, by trying every order. Practical only for a few operations.</summary>
 internal static class BruteForce
 {
     public static bool IsLinearizable(IReadOnlyList<Operation> operations)
@@ -12,7 +12,7 @@ internal static class BruteForce
         return Search(remaining, HistoryValue.Null);
     }
 
-    /// <summary>Whether <paramref name="order"/> itself is one that proves <paramref name="operations"/> linearizable.</summary>
+    /// <summary>Returns whether <paramref name="order"/> is a valid linearization of <paramref name="operations"/>.</summary>
     public static bool Proves(IReadOnlyList<Operation> order, IReadOnlyList<Operation> operations)
     {
         HistoryValue state = HistoryValue.Null;
@@ -22,7 +22,7 @@ internal static class BruteForce
                 return false;
         }
 
-        // No operation may stand behind one that was invoked only after it had completed.
+        // No operation may come after one that was invoked only after it had completed.
         int latestInvoke = -1;
         foreach (Operation operation in order)
         {

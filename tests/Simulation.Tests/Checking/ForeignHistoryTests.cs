@@ -3,7 +3,7 @@ using DEngine.Simulation.CommandLine;
 
 namespace DEngine.Simulation.Tests.Checking;
 
-/// <summary>Histories as other tools and editors write them get the right verdict, or a message that names the cause.</summary>
+/// <summary>A history written by another tool or an editor gets the correct verdict, or a message that names the cause.</summary>
 public sealed class ForeignHistoryTests
 {
     private const string Stale = """

@@ -3,8 +3,8 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.Tests.Checking;
 
 /// <summary>
-/// A cluster that is wrong: one node takes the writes and acknowledges them at once, the others hear of them later, in order, and every node answers reads
-/// by itself at once.
+/// A deliberately incorrect cluster. One node accepts writes and acknowledges them immediately. The others receive them later, in order.
+/// Every node serves reads immediately from its own state.
 /// </summary>
 internal sealed class HastyCluster(int seed)
 {
@@ -17,11 +17,11 @@ internal sealed class HastyCluster(int seed)
     private readonly Dictionary<string, string>[] _nodes = [.. Enumerable.Range(0, NodeCount).Select(_ => new Dictionary<string, string>())];
     private readonly long[] _heardAt = new long[NodeCount];
 
-    // What happens when: a node hears of a write, or a process goes on.
+    // The scheduled events: a node receives a write, or a process continues.
     private readonly PriorityQueue<Action<long>, (long At, int Sequence)> _events = new();
     private int _sequence;
 
-    /// <summary>How long news take at most, in ticks; an operation takes up to 20. 0: no node is late.</summary>
+    /// <summary>The maximum replication lag in ticks, or 0 for no lag. An operation takes up to 20 ticks.</summary>
     public int LagMax { get; init; } = 200;
 
     public int OperationCount { get; init; } = 400;

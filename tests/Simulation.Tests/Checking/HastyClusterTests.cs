@@ -17,7 +17,7 @@ public sealed class HastyClusterTests
         Assert.Equal(1, code);
         Assert.StartsWith("not linearizable: key \"k", output, StringComparison.Ordinal);
 
-        // The read that is wrong, and the write that it should have seen, each with its process and its times.
+        // The output names the stale read and the write that it should have seen.
         LinearizabilityResult result = LinearizabilityChecker.Check(history, LinearizabilityModel.Register);
         Operation wrong = result.Violation!.Unplaceable;
         Assert.Equal(HistoryFunction.Read, wrong.Function);
@@ -37,7 +37,7 @@ public sealed class HastyClusterTests
         Assert.Equal((0, "ok: 400 operations on 3 keys linearizable\n"), (code, output.ReplaceLineEndings("\n")));
     }
 
-    /// <summary>By way of a file, as for a system from elsewhere.</summary>
+    /// <summary>Checks the history through a file, as for an external system.</summary>
     private static (int Code, string Output) Check(History history)
     {
         string file = Path.GetTempFileName();

@@ -194,7 +194,7 @@ public sealed class LinearizabilityCasesTests
     [Fact]
     public void A_search_that_reaches_its_bound_says_undecided()
     {
-        // Every subset of nine concurrent appends has another length, all of them begin the string that is read, and none is as long.
+        // Each subset of the nine concurrent appends has a different length. Each is a prefix of the string that is read, and none equals it.
         string history = "99 invoke delete\n"
             + string.Concat(Enumerable.Range(1, 9).Select(p => $"{p} invoke append {new string('a', 1 << p)}\n"))
             + string.Concat(Enumerable.Range(1, 9).Select(p => $"{p} ok\n"))

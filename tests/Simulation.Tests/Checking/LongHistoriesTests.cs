@@ -40,7 +40,7 @@ public sealed class LongHistoriesTests
     [Trait("Size", "Long")]
     public void Few_values_without_unknown_outcomes_leave_a_lost_write_no_excuse(int seed)
     {
-        // A read of a value that is in use, but nowhere near this read.
+        // Make one read return a value that the history uses, but nowhere near this read.
         var simulated = new SimulatedRegister(seed) { ValueCount = 50, InfoPerThousand = 0 };
         HistoryEvent[] events = [.. simulated.Run().Events];
         int read = Array.FindIndex(events, events.Length * 9 / 10, e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read });
@@ -95,7 +95,7 @@ public sealed class LongHistoriesTests
         History history = simulated.Run();
         Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.KeyValue).Verdict);
 
-        // Two texts of one string change places.
+        // Swap two fragments of one string.
         HistoryEvent[] events = [.. history.Events];
         int read = Array.FindIndex(
             events, events.Length / 2, e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } && e.Value.Text.Count(c => c == ',') > 1);
@@ -105,7 +105,7 @@ public sealed class LongHistoriesTests
         Assert.Equal(Verdict.NotLinearizable, Judge(History.From(events), LinearizabilityModel.KeyValue).Verdict);
     }
 
-    /// <summary>Any subset of them could be tried, in vain, before each write that is answered (seed 10400).</summary>
+    /// <summary>Otherwise the search could try every subset of these writes before each acknowledged write (seed 10400).</summary>
     [Fact]
     public void Writes_of_unknown_outcome_that_take_effect_much_later_are_not_tried_early()
     {

@@ -4,7 +4,7 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Tests.Checking;
 
-/// <summary>Histories as short texts, one event a line: <c>2 invoke write 3</c>, <c>2 ok</c>, <c>5 ok 1</c>; all for one key.</summary>
+/// <summary>Parses a history of one key from short text with one event per line: <c>2 invoke write 3</c>, <c>2 ok</c>, <c>5 ok 1</c>.</summary>
 internal static class Script
 {
     public const string Key = "x";

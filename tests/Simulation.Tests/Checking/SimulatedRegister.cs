@@ -8,7 +8,7 @@ internal sealed class SimulatedRegister(int seed)
     private readonly Random _random = new(seed);
     private readonly HistoryRecorder _recorder = new();
 
-    // What null says: the operation takes effect now.
+    // An event whose type is null marks the instant at which the operation takes effect.
     private readonly PriorityQueue<(long Process, HistoryEventType? What), (long At, int Sequence)> _events = new();
     private readonly Dictionary<long, Pending> _open = [];
     private HistoryValue _state;
@@ -20,7 +20,7 @@ internal sealed class SimulatedRegister(int seed)
 
     public int ProcessCount { get; init; } = 10;
 
-    /// <summary>0: every written value is new.</summary>
+    /// <summary>The number of distinct values to write, or 0 to make every written value unique.</summary>
     public int ValueCount { get; init; }
 
     public int InfoPerThousand { get; init; } = 30;
@@ -29,7 +29,7 @@ internal sealed class SimulatedRegister(int seed)
 
     public bool WithAppends { get; init; }
 
-    /// <summary>With appends: how often a string is begun anew, by a write, a cas or a delete.</summary>
+    /// <summary>How often a write, a cas or a delete resets the string. Applies only to histories with appends.</summary>
     public int ResetsPerThousand { get; init; }
 
     /// <summary>Call once.</summary>
@@ -69,7 +69,7 @@ internal sealed class SimulatedRegister(int seed)
 
         if (pending.Function != HistoryFunction.Read && _random.Next(1000) < InfoPerThousand)
         {
-            // Half of the unknown ones never happen, the others when their process is long elsewhere.
+            // Half of the operations with an unknown outcome never take effect. The others may do so long after their process has moved on.
             _recorder.Info(process, at + TimeSpan.FromTicks(1));
             long late = -1 - _sequence;
             _open[late] = pending;
@@ -99,7 +99,7 @@ internal sealed class SimulatedRegister(int seed)
 
     private HistoryValue Fresh() => HistoryValue.From(ValueCount == 0 ? ++_written : _random.Next(ValueCount));
 
-    /// <summary>The same history with one read, near the end, giving a value that was written long before.</summary>
+    /// <summary>Returns a copy of the history in which one read near the end returns a value that was written long before.</summary>
     public static History WithStaleRead(History history)
     {
         HistoryEvent[] events = [.. history.Events];

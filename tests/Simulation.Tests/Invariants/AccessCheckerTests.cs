@@ -10,7 +10,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of admission, of callers and of logins, in a cluster that has just turned logins on.</summary>
+/// <summary>Tests the checkers of admission, callers and authentication, in a cluster that has just enabled authentication.</summary>
 public sealed class AccessCheckerTests
 {
     private readonly Stage _stage = new("upgrade n1; wait 50ms");

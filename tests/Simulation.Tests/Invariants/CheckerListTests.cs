@@ -3,7 +3,7 @@ using DEngine.Simulation.Tests.Scenarios;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>A checker that cannot fail lets every sweep pass, and the bank of mutants is run too seldom to notice.</summary>
+/// <summary>A checker that cannot fail lets every sweep pass, and the mutants are run too rarely to detect that.</summary>
 public sealed partial class CheckerListTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed partial class CheckerListTests
                 .Distinct(),
         ];
 
-        // The stage names classes, and tests none of them.
+        // Stage.cs names checkers without testing them.
         IEnumerable<string> files = Sources("../Simulation.Tests").Where(file => Path.GetFileName(file) != $"{nameof(Stage)}.cs");
         string tests = string.Concat(files.Select(File.ReadAllText).Where(text => Expects().IsMatch(text)));
         Assert.InRange(checkers.Length, 30, int.MaxValue);

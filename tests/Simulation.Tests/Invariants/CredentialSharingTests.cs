@@ -7,7 +7,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>What one simulated node has proved of a login, the others know when its clients come to them.</summary>
+/// <summary>A credential that one simulated node has verified is known to the other nodes when its clients connect to them.</summary>
 public sealed class CredentialSharingTests
 {
     private const long LifetimeMs = 4000;

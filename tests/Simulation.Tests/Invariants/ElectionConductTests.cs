@@ -86,7 +86,7 @@ public sealed class ElectionConductTests
 
     private CampaignChecker Campaigns() => new(_stage.Raft(2), _stage.Options, _disk, Now - Ms(1000));
 
-    /// <summary>Of n1, which last heard its peers at 0 ms.</summary>
+    /// <summary>Creates the checker for the leader n1, which last heard from its peers at 0 ms.</summary>
     private (LeadershipChecker Checker, RoleState Led) Reign()
     {
         RaftNode leader = _stage.Raft(1);

@@ -7,7 +7,8 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Each excuse is given just inside its bound and refused just outside. No seed of a correct engine would notice a bound that is too wide.</summary>
+/// <summary>Each exemption applies just inside its bound and not just outside it. With a correct engine, no seed would reveal a bound
+/// that is too wide.</summary>
 public sealed class ExemptionTests
 {
     private const string Write = "c0 put x 1; until c0 ok; wait 100ms";

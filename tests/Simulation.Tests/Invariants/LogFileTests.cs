@@ -16,7 +16,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of a log's files get a real log, and accounts of it that are false.</summary>
+/// <summary>Each test gives a checker of the log files a real log, and a false report about it.</summary>
 public sealed class LogFileTests : IDisposable
 {
     private static readonly DiskPlan Plan = PlainPlan.Create().Disk;

@@ -81,7 +81,7 @@ public sealed class LogTests
         Red("REC", "a majority of the voters has lost nothing", () => Tell(RecoveryStage.LossAccepted, stage.Raft(2).Log));
     }
 
-    /// <summary>A start of n2 that finds its vote, and entries of these terms.</summary>
+    /// <summary>Returns the result of a startup of n2 that finds its vote, and entries with the given terms.</summary>
     private static NodeRecovery Found(Stage stage, params long[] terms)
     {
         using var disk = new SimulatedDisk();

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of members, directories and orders.</summary>
+/// <summary>Tests the checkers of members, directories and admin requests.</summary>
 public sealed class MemberTests
 {
     [Fact]

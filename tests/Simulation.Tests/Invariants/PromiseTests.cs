@@ -10,7 +10,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of what a node promises, counts on and sends.</summary>
+/// <summary>Tests the checkers of what a node promises, relies on and sends.</summary>
 public sealed class PromiseTests
 {
     [Fact]

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The tests do to the files of real checkpoints what no correct node would.</summary>
+/// <summary>Each test manipulates the files of real checkpoints as no correct node would.</summary>
 public sealed class SaveCheckerTests
 {
     private const string Saved = "wait 50ms; upgrade n1; c0 put x 1 length 2000; until c0 ok; snapshot n1; wait 100ms";
@@ -147,7 +147,7 @@ public sealed class SaveCheckerTests
     [Fact]
     public void Deleted_data_that_keeps_its_pages_is_found()
     {
-        // Beside larger pages a node keeps more dead bytes than the judge is told.
+        // With larger pages, a node keeps more dead bytes than the checker, which assumes small pages, allows.
         static string Find(Stage stage) => DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
         Assert.Empty(Find(new Stage(Emptied, "pages 128")));
         Red("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
@@ -163,7 +163,7 @@ public sealed class SaveCheckerTests
         Red("SPACE", "no peer lacks anything", DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
     }
 
-    /// <summary>Loses the pending directory operations, without telling the node's checkers.</summary>
+    /// <summary>Loses the pending directory operations, without notifying the node's checkers.</summary>
     private static void FailDirectorySync(SimulatedDisk disk)
     {
         IDiskFaults? faults = disk.Faults;

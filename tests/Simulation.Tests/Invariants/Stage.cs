@@ -15,7 +15,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>A cluster that a short scenario has brought into some state. A test then tells a checker what no correct node would have done there.</summary>
+/// <summary>A cluster that a short scenario has set up. A test then reports behavior to a checker that no correct node would show there.</summary>
 internal sealed class Stage
 {
     public static readonly NodeId N1 = new(1);
@@ -25,8 +25,8 @@ internal sealed class Stage
     private readonly ScenarioRun _run;
     private string _text;
 
-    /// <param name="lines">With ';' between them. Before them n1 is elected in term 1, and all commit entry 1.</param>
-    /// <param name="settings">Of the scenario.</param>
+    /// <param name="lines">The scenario's lines, separated by ';'. Before they run, n1 is elected in term 1, and all nodes commit entry 1.</param>
+    /// <param name="settings">The scenario's settings.</param>
     /// <param name="election">How n1 is elected. The usual way makes clocks jump.</param>
     public Stage(string lines = "", string settings = "", string election = "elect n1")
     {
@@ -48,7 +48,7 @@ internal sealed class Stage
     /// <summary>Asserts that a checker fails with this tag, and for this reason.</summary>
     public static void Red(string tag, string reason, Action wrong) => Red(tag, reason, Assert.Throws<ViolationException>(wrong).Message);
 
-    /// <summary>The same of a judge, which returns what it has found.</summary>
+    /// <summary>Asserts the tag and the reason for a checker that returns its finding instead of throwing it.</summary>
     public static void Red(string tag, string reason, string? found)
     {
         Assert.StartsWith(tag, found, StringComparison.Ordinal);
@@ -93,7 +93,7 @@ internal sealed class Stage
 
     public ReadIndexChecker ReadIndexes(int number) => new(Node(number), () => World.States.Last, World.States.Contains);
 
-    /// <summary>A valid frame of a node.</summary>
+    /// <summary>Returns a valid frame from the given node.</summary>
     public ReceivedFrame From<TMessage>(int number, in TMessage message)
         where TMessage : struct, IPeerMessage<TMessage> => new(this[number].Id, Frame(message), Raft(number).Stamp, IsValid: true);
 

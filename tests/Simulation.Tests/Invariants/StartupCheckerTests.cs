@@ -15,7 +15,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The judges of a start get a real log of a vote and five entries, and accounts of it that are false.</summary>
+/// <summary>Each test gives the startup checkers a real log with a vote and five entries, and a false report about it.</summary>
 public sealed class StartupCheckerTests : IDisposable
 {
     private static readonly NodeId Node = new(1);

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of states, and of what is shown of them.</summary>
+/// <summary>Tests the checkers of node states, and of what reads return from them.</summary>
 public sealed class StateTests
 {
     [Fact]

@@ -12,7 +12,7 @@ public sealed class ViewCheckerTests
 
     private static readonly ModelEvent A = new(new ModelRecord("a", "1", 5, 5, 1), null), B = new(new ModelRecord("b", "1", 4, 4, 1), null);
 
-    /// <summary>Each value is written to a page, overwritten and compacted, and then its page is given up.</summary>
+    /// <summary>Each value is written to a page, overwritten and compacted, and then its page is released.</summary>
     private static readonly string Overwrites =
         "wait 50ms; upgrade n1" + string.Concat(Enumerable.Range(1, 12).Select(value => $"; c0 put x {value} length 200; until c0 ok; snapshot n1; wait 300ms"));
 

@@ -46,7 +46,7 @@ public sealed class CallBacklogTests
         Assert.InRange(world.Machine!.Time - madeAt, 2 * GiveUpAfter, (2 * GiveUpAfter) + WritingTime);
     }
 
-    /// <summary>The <see cref="AttemptChecker"/> fails the run as soon as the retry waits next to a free slot.</summary>
+    /// <summary>The <see cref="AttemptChecker"/> fails the run as soon as the retry waits although a slot is free.</summary>
     [Theory]
     [MemberData(nameof(Runs))]
     public void A_retry_does_not_wait_for_an_inherited_backlog(int run)

@@ -86,7 +86,7 @@ public sealed class DurableMachineTests
         Assert.InRange(stage.Raft(1).CommitIndex, 1, context.Index - 1);
     }
 
-    /// <summary>The control for the previous test. No quorum has the entry, so the checker objects as soon as n1 commits it.</summary>
+    /// <summary>The control for the previous test. No quorum has the entry, so the checker fails as soon as n1 commits it.</summary>
     [Fact]
     public void Files_from_the_same_history_commit_their_last_entry()
     {
@@ -109,7 +109,7 @@ public sealed class DurableMachineTests
         var stage = new Stage(Checkpointed, Settings);
         MachineDisk disk = Assert.IsType<DurableHost>(stage[1].Durability).Disk;
 
-        // Neither a harmed earlier directory nor a write that once failed is a reason.
+        // Neither a corrupted earlier directory nor a write that once failed is a reason.
         disk.Harmed.Add(MachineDisk.NameOf("own", 1));
         disk.Failed.Add(DirectoryOf(stage).Path);
         DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");

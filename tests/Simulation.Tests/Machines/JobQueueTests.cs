@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>The example of examples/job-queue, tested as an application would.</summary>
+/// <summary>Tests examples/job-queue as an application's own tests would.</summary>
 [Trait("Size", "Medium")]
 public sealed class JobQueueTests(ITestOutputHelper output)
 {
@@ -22,7 +22,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         simulation.Sweep(seeds: 8);
         output.WriteLine(simulation.Coverage.ToString());
 
-        // Workers have finished jobs, and some have come too late, when a timer had taken the job back.
+        // Some workers finished their jobs, and some were too late, because a timer had taken the job back.
         Assert.Contains("Finish: Job", simulation.Coverage.Replies);
         Assert.Contains("Finish: null", simulation.Coverage.Replies);
         Assert.Contains("TakeBack", simulation.Coverage.Timers);
@@ -50,7 +50,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         Assert.Contains("is still lent", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 100)).Run.Reason, StringComparison.Ordinal);
     }
 
-    /// <summary>A worker mostly finishes the job that it was just lent.</summary>
+    /// <summary>A worker usually finishes the job that it has just claimed.</summary>
     private static JobCommand Workload(Dice dice, ClientView<Backlog, JobCommand, Job?> client) =>
         client.Replies is [.., (Claim claim, { } job)] && dice.Next(4) > 0 ? new Finish(claim.Worker, job.Id) : EnqueueOrClaim(dice);
 
@@ -81,7 +81,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         };
     }
 
-    /// <summary>The deliberate bug: the last number is in a field, where no snapshot has it. A restored node gives the same numbers again.</summary>
+    /// <summary>The deliberate bug: the last ID is kept in a field, which no snapshot contains. A restored node assigns the same IDs again.</summary>
     private sealed class ForgetfulQueue : JobQueue
     {
         private int _lastId;

@@ -4,7 +4,7 @@ using DEngine.Simulation.Machines;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>What an application's workload, model and test get to see of a simulation.</summary>
+/// <summary>Tests what a simulation exposes to an application's workload, model and test.</summary>
 [Trait("Size", "Medium")]
 public sealed class MachineSimulationTests
 {
@@ -19,7 +19,7 @@ public sealed class MachineSimulationTests
         {
             foreach ((Cloakroom.Command _, Cloakroom.Reply reply) in client.Replies)
             {
-                // A client is known by the first ticket that it was given.
+                // A client is identified by the first ticket that it was given.
                 owners.TryAdd(reply.Ticket, client.Replies[0].Reply.Ticket);
                 Assert.Equal(client.Replies[0].Reply.Ticket, owners[reply.Ticket]);
                 if (client.State.ContainsKey(reply.Ticket)) seenInState++;
@@ -133,7 +133,7 @@ public sealed class MachineSimulationTests
         }
     }
 
-    /// <summary>Counts its commands, and answers whether ten divided by the command is at least one.</summary>
+    /// <summary>Counts its commands, and returns whether ten divided by the command is at least one.</summary>
     private sealed class Divider() : JsonStateMachine<int, int, bool>(0, version: 1)
     {
         protected override (int, bool) Apply(int count, int divisor, ApplyContext context)

@@ -10,11 +10,11 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>Two services answer each other, and the outside world is away for a long time.</summary>
+/// <summary>Two services send commands to each other, while the external system is unavailable for a long time.</summary>
 [Trait("Size", "Medium")]
 public sealed class OutageTests
 {
-    /// <summary>The seed says whether one handler needs the outside world, the other, or both.</summary>
+    /// <summary>The seed selects whether one handler needs the external system, the other, or both.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -44,7 +44,7 @@ public sealed class OutageTests
     [Fact]
     public void A_backlog_that_stays_is_noticed()
     {
-        // With this seed both handlers need the outside world.
+        // With this seed, both handlers need the external system.
         RunPlan plan = PlainPlan.Create() with { Seed = 2, Machine = RelayService.Pair, IsForming = true };
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>The checkers of an own state machine are told of replies, states and events that no correct node has.</summary>
+/// <summary>Each test gives the checkers of a custom state machine replies, states or events that no correct node has.</summary>
 public sealed class OwnMachineTests
 {
     private static readonly byte[] Command = [(byte)'a'];

@@ -42,7 +42,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_wrong_upgrade_of_work_in_progress_is_found() =>
         Find(Of(Flaw.RaiseForgetsTimers, version: 2).UpdatedFrom(() => new Shop()), "a hold outlives its timer");
 
-    /// <summary>After a restore, a counter or an index may also give an order the key that another order has had.</summary>
+    /// <summary>After a restore, a counter or an index may also give a customer's order the key of another order.</summary>
     [Theory]
     [InlineData(nameof(Flaw.KeyFromGuid))]
     [InlineData(nameof(Flaw.KeyFromCounter))]
@@ -85,7 +85,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Fact]
     public void What_an_answer_throws_by_mistake_is_the_inner_exception()
     {
-        // The ExternalSystem lets only a CallFailedException pass as an outcome.
+        // The ExternalSystem treats only a CallFailedException as an outcome.
         MachineSimulation simulation = Of(Flaw.None).Answer<Charge, Receipt>((_, _) => throw new FormatException("no card"));
         Assert.IsType<FormatException>(Find(simulation, "the Answer function for Charge threw").InnerException);
     }
@@ -95,7 +95,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     private SimulationFailedException Find(MachineSimulation simulation, string reason)
     {
-        // Shrinking comes after the finding, and takes most of the time.
+        // Shrinking does not affect whether the bug is found, and would take most of the time.
         simulation.ShrinkEffort = 0;
         SimulationFailedException found = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(Seeds));
         output.WriteLine($"seed {found.Run.Seed}: {found.Run.Reason}");

@@ -7,7 +7,7 @@ public sealed class ReplayTests
 {
     private readonly MachineSimulation _simulation = MachineSimulation.Of(() => new Sum(), dice => dice.Next(50));
 
-    /// <summary>The log takes one entry for each round trip, and members repeat their control commands more often than that.</summary>
+    /// <summary>The log accepts one entry for each round trip, and members retry their control commands more often than that.</summary>
     [Fact]
     public void Comparing_replicas_does_not_crowd_commands_out_of_a_slow_log() => _simulation.Replay("""
         nodes 5, own-machine application, forming yes, counters 1

@@ -17,7 +17,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>The checkers of a service are told of timers, calls and events that no correct cluster has.</summary>
+/// <summary>Each test gives the checkers of a service timers, calls or events that no correct cluster has.</summary>
 [Trait("Size", "Medium")]
 public sealed class ServiceCheckerTests
 {
@@ -125,7 +125,7 @@ public sealed class ServiceCheckerTests
         Red("a repeat", "should come to", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
         Red("a repeat", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
 
-        // The key is old, and then younger keys need its room.
+        // The key may be reused when it has expired, and later when newer keys need its space.
         Apply("k", first, hasEmitted: true, ms: 1001);
         foreach (string younger in (string[])["a", "b", "c"]) Apply(younger, first, hasEmitted: true, ms: 1001);
         Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1100));
@@ -182,7 +182,7 @@ public sealed class ServiceCheckerTests
         reader.OnPage(PageOf(3), _history);
     }
 
-    /// <summary>The books have what no node has, so the <see cref="ServiceLivenessChecker"/> waits in vain.</summary>
+    /// <summary>The checker gets entries that no node has, so the <see cref="ServiceLivenessChecker"/> times out.</summary>
     [Theory]
     [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
     [InlineData("""Ask:{"Matter":{"Key":"c","Token":1},"HasDeadline":false}""", "a call does not end")]

@@ -185,7 +185,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Gives what it has drawn to a <see cref="Ledger"/>, which keeps and emits it.</summary>
+    /// <summary>Passes its random values and the date to a <see cref="Ledger"/>, which keeps and emits them.</summary>
     private sealed class Lottery : IStateMachine
     {
         private readonly Ledger _ledger = new();

@@ -2,7 +2,7 @@ using DEngine.Mutants;
 
 namespace DEngine.Simulation.Tests.Mutants;
 
-/// <summary>The runner of mutants. Whether the mutants themselves still apply, and are found, is for <c>make mutants</c>.</summary>
+/// <summary>Tests the mutant runner. <c>make mutants</c> checks whether the mutants themselves still apply and are detected.</summary>
 public sealed class MutantTests
 {
     private const string Header = "bug: b\nnotices: n\nseen: s\n";

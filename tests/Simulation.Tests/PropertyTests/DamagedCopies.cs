@@ -20,7 +20,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Watches a simulated cluster, now and then copies the directory of a running node, and runs <see cref="DamagedStarts"/> on the copy.</summary>
+/// <summary>Occasionally copies the directory of a running simulated node, and runs <see cref="DamagedStarts"/> on the copy.</summary>
 internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
 {
     private const string Cluster = "simulated";
@@ -34,7 +34,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
     {
         if (happened != EventKind.DiskDone || node.Node is null || Count == CopiesMax) return;
 
-        // A directory that has been damaged before reaches rarer cases.
+        // A directory that has been corrupted before reaches rarer cases.
         double chance = node.Durable.SaysRecovering ? 0.3 : node.IsCorrupted ? 0.1 : 0.03;
         if (!_random.Chance(chance) || !node.HasOwnDirectory || node.Faults.Misdirected is not null) return;
         Count++;
@@ -51,7 +51,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
     private DamagedStarts StartsOn(SimulatedNode node, SimulatedDisk copy) => new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
         Start(node, copy, hasShortSegments ? node.LogOptionsForCopy() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : null));
 
-    /// <summary>The log is older than the identity beside it: the starts in between went without this log (Z8).</summary>
+    /// <summary>Checks a log that is older than its directory's identity, because the startups in between ran without this log (Z8).</summary>
     private void CheckOlderLog(SimulatedNode node, SimulatedDisk copy)
     {
         DirectoryIdentity.OnLogOpened(copy);
@@ -67,7 +67,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         }
     }
 
-    /// <summary>The segments alone say whose the log is, and so does the copy of the vote alone (Z8).</summary>
+    /// <summary>Checks that the segments alone identify the log's owner, and that the copy of the vote alone does too (Z8).</summary>
     private void CheckForeignLog(SimulatedNode node, SimulatedDisk copy)
     {
         bool losesCopy = _random.Chance(0.5);

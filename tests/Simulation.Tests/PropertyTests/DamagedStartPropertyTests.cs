@@ -4,7 +4,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Simulated clusters supply real data directories, and copies of them get more damage than a cluster could survive.</summary>
+/// <summary>Simulated clusters supply real data directories, and copies of them get more corruption than a cluster could survive.</summary>
 public sealed class DamagedStartPropertyTests
 {
     [Fact]

@@ -12,14 +12,15 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Tests.PropertyTests;
 
 /// <summary>
-/// Starts on a copy of a running node's directory. No cluster has to survive what is done to the copy, so it suffers more than the nemesis may do: several
-/// damages at once, starts that end half-way, and more damage while the node is recovering. Each start is judged like a real one.
+/// Runs startups on a copy of a running node's directory. No cluster has to survive what happens to the copy, so it gets more faults than the
+/// nemesis may inject: several corruptions together, interrupted startups, and further corruption during recovery. Each startup is checked
+/// like a real one.
 /// </summary>
-/// <param name="node">Whose.</param>
+/// <param name="node">The node that owns the directory.</param>
 /// <param name="disk">The copy.</param>
-/// <param name="owed">A copy of what it must hold.</param>
-/// <param name="mendBytesMax">The log's option.</param>
-/// <param name="startWith">Reads the copy as a process does; with the shortest segments that can be configured, if it is told so.</param>
+/// <param name="owed">A copy of the record of what the directory must hold.</param>
+/// <param name="mendBytesMax">The log's option of the same name.</param>
+/// <param name="startWith">Reads the copy as a process does. If its argument is true, it uses the shortest segments that are allowed.</param>
 internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<bool, NodeRecovery> startWith)
 {
     private readonly List<string> _story = [];
@@ -27,8 +28,8 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
 
-    /// <param name="isThorough">The log has written down which snapshot it rests on.</param>
-    /// <param name="random">Draws what befalls the copy.</param>
+    /// <param name="isThorough">Whether the log has recorded which snapshot it depends on.</param>
+    /// <param name="random">Selects the faults.</param>
     public void Run(bool isThorough, ref DeterministicRandom random)
     {
         try
@@ -51,8 +52,8 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     }
 
     /// <summary>
-    /// Without the copy of the vote, a segment that is needed, or a synced end of the log, a start is refused or knows that it lacks something; also after
-    /// one that has ended half-way.
+    /// Removes the copy of the vote, a needed segment, or a synced end of the log. Startup must then fail or detect that data is missing,
+    /// even after an interrupted startup.
     /// </summary>
     public void RunWithLostPart(ref DeterministicRandom random)
     {
@@ -75,7 +76,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         }
         catch (StorageDamagedException) when (end is null)
         {
-            // The other right answer.
+            // Failing to start is also correct.
         }
         catch (StorageDamagedException refusal)
         {
@@ -83,7 +84,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         }
     }
 
-    /// <summary>A start whose process ends before so many changes of the disk are done.</summary>
+    /// <summary>Runs a startup whose process crashes before the given number of disk changes are complete.</summary>
     public static void EndHalfWay(SimulatedDisk disk, int count, Func<NodeRecovery> start)
     {
         var faults = new DiskFaults();
@@ -113,7 +114,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         }
         catch (Exception end) when (end is SimulatedCrashException or StorageDamagedException)
         {
-            // The next start is judged.
+            // Only the next startup is checked.
         }
 
         (disk.Faults, disk.CapacityBytes) = (null, long.MaxValue);
@@ -122,7 +123,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
 
     private DiskTruth Truth() => new(disk, mendBytesMax);
 
-    /// <summary>The notes of a start seldom find their segment full, unless an operator has made segments shorter.</summary>
+    /// <summary>The notes that a startup writes rarely find their segment full, unless an operator has made segments shorter.</summary>
     private void DrawSegments(double shortChance, ref DeterministicRandom random)
     {
         _hasShortSegments = random.Chance(shortChance);
@@ -141,7 +142,8 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         _past |= PastDamage.Snapshot;
     }
 
-    /// <summary>Places that are known to have been synced: by a later record, or by the copy of the vote if that is spared. Often neighbours.</summary>
+    /// <summary>Corrupts regions, often adjacent ones, that a later record or the copy of the vote proves to have been synced. If the copy
+    /// serves as the proof, it stays intact.</summary>
     private void Damage(ref DeterministicRandom random)
     {
         DiskTruth truth = Truth();
@@ -192,7 +194,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         EndHalfWay(disk, count, Read);
     }
 
-    /// <returns>Null: it is refused, and may be.</returns>
+    /// <returns>Null if the startup fails and is allowed to.</returns>
     private NodeRecovery? Start(bool hasStrays)
     {
         DiskTruth before = Truth();
@@ -236,7 +238,8 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }
 
-    /// <summary>The log was only ever appended to, and of the entries behind the snapshot some cannot be read, but the first and the last can (Y5).</summary>
+    /// <summary>Returns whether the log was only ever appended to, and some entries after the snapshot are unreadable, but the first and the
+    /// last are readable (Y5).</summary>
     private static bool HasPlainGap(DiskTruth truth)
     {
         if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
@@ -250,7 +253,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
 
     private static bool IsLeftover(string name) => name.Split('-', '.') is ["wal", _, not "log"] or ["snapshot", "new"] or [.., "again"];
 
-    /// <summary>A start has written down all that it has found: the next one finds the same, and nothing to do.</summary>
+    /// <summary>Checks that a startup has recorded everything it found: the next one finds the same state, and has nothing to do.</summary>
     private void StartAgain(NodeRecovery first)
     {
         int records = Truth().Log.Count;

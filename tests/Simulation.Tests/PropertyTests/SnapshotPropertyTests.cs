@@ -3,7 +3,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Snapshot files under random damage.</summary>
+/// <summary>Tests snapshot files under random corruption.</summary>
 public sealed class SnapshotPropertyTests
 {
     [Fact]

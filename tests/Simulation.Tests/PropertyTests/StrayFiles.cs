@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Files that are none of the engine's, with names that are nearly its own. A start neither reads them as its own nor removes them.</summary>
+/// <summary>Unrelated files whose names resemble the engine's. Startup must neither read them as its own nor remove them.</summary>
 internal static class StrayFiles
 {
     private static readonly byte[] Content = "not a file of the engine"u8.ToArray();

@@ -3,11 +3,11 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Tests.PropertyTests;
 
 /// <summary>
-/// Ends a start in the middle of a write of several notes to its log: the first ones are there, and what they mean for the node is not. Or just before a
-/// write of notes: all that prepares for them is done, such as a new segment.
+/// Crashes a startup in the middle of a write of several notes to its log, so that the first notes are stored but their consequence for the
+/// node is not. Alternatively, crashes it just before a write of notes, when all preparation, such as a new segment, is complete.
 /// </summary>
-/// <param name="skipped">So many such writes go well.</param>
-/// <param name="kept">Picks how many notes of the next one are left; null: none is.</param>
+/// <param name="skipped">The number of such writes that succeed first.</param>
+/// <param name="kept">Selects how many notes of the next write survive. If it is null, none does.</param>
 internal sealed class TornNotes(int skipped, int? kept) : IDiskFaults
 {
     private const int NoteBytes = 48;
@@ -26,7 +26,7 @@ internal sealed class TornNotes(int skipped, int? kept) : IDiskFaults
         return notes > 1 && _seen++ == skipped ? new DiskFault(DiskFaultKind.CrashDuring, NoteBytes * (1 + (pick % (notes - 1)))) : DiskFault.None;
     }
 
-    /// <summary>A lost place is marked after the notes are written, and lies before them. The oracle cannot read on behind half a mark.</summary>
+    /// <summary>A lost region is marked after the notes are written, and lies before them. The oracle cannot read past a partial mark.</summary>
     private bool IsMark(in DiskOperation operation) =>
         operation.File == _last.File ? operation.Offset < _last.Offset : string.CompareOrdinal(operation.File, _last.File) < 0;
 }

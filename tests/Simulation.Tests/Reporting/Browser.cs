@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace DEngine.Simulation.Tests.Reporting;
 
-/// <summary>A browser without a window, if the machine has one: named by CHROME, or on the path.</summary>
+/// <summary>Runs a headless browser, if CHROME names one or the path contains one.</summary>
 internal static class Browser
 {
     private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
@@ -17,7 +17,7 @@ internal static class Browser
 
     public static string? Path { get; } = Find();
 
-    /// <summary>Shows a file and gives what the browser prints.</summary>
+    /// <summary>Opens a file and returns the browser's output.</summary>
     public static string Show(string file, string fragment, params string[] flags)
     {
         string profile = Directory.CreateTempSubdirectory("dengine-browser-").FullName;
@@ -52,7 +52,7 @@ internal static class Browser
         return (from name in Names from folder in folders select System.IO.Path.Combine(folder, name)).FirstOrDefault(File.Exists);
     }
 
-    /// <summary>A helper of the browser may still be writing there for a moment.</summary>
+    /// <summary>Deletes the folder if possible. A helper process of the browser may still be writing to it.</summary>
     private static void Remove(string folder)
     {
         try
@@ -61,7 +61,7 @@ internal static class Browser
         }
         catch (IOException)
         {
-            // It stays among the system's temporary files.
+            // The folder stays among the system's temporary files.
         }
     }
 }

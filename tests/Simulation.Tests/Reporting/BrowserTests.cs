@@ -5,11 +5,11 @@ using DEngine.Simulation.Reporting;
 
 namespace DEngine.Simulation.Tests.Reporting;
 
-/// <summary>The page in a real browser: it goes through the whole run by itself (Page/check.js), reports no error, and something is to be seen.</summary>
+/// <summary>In a real browser, the page must step through the entire run (Page/check.js), report no error, and render something.</summary>
 [Trait("Size", "Medium")]
 public sealed partial class BrowserTests
 {
-    /// <summary>A page of this size with nothing on it takes a tenth of that.</summary>
+    /// <summary>The screenshot of a blank page of the same size takes a tenth of this.</summary>
     private const int PictureBytesMin = 60_000;
 
     [BrowserFact]

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Reporting;
 [Trait("Size", "Medium")]
 public sealed class RunRecorderTests
 {
-    /// <summary>Among them runs with five nodes, with clogs, wild clocks, rotten disks and nodes that stay broken.</summary>
+    /// <summary>These include runs with five nodes, clogs, erratic clocks, corrupted disks and nodes that stay broken.</summary>
     public static TheoryData<ulong> Seeds => [1, 42];
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class RunRecorderTests
         Assert.All(recorder.Operations.Operations, operation => Assert.Equal(operation.IsInHistory, operation.InvokedAtNanoseconds >= 0));
     }
 
-    /// <summary>For how long a pass has stood still the script knows better.</summary>
+    /// <summary>Removes the time for which a pass stalled, which the script records more accurately.</summary>
     private static Step WithoutStall(Step step) => step is ThreadReadStep read ? read with { Stall = default } : step;
 
     private static (RunRecorder Recorder, RunResult Result) Record(ulong seed)
@@ -110,7 +110,7 @@ public sealed class RunRecorderTests
         return (recorder, result);
     }
 
-    /// <summary>As the page does it.</summary>
+    /// <summary>Replays a node's changes as the page does.</summary>
     private static long[] Replay(NodeTrack track)
     {
         var fields = new long[Enum.GetValues<NodeField>().Length];

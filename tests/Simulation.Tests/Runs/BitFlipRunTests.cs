@@ -2,7 +2,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>One bit of one disk of three turns over, anywhere; five thousand of them are <c>make bit-flips</c>.</summary>
+/// <summary>Flips one bit anywhere on one of three disks. <c>make bit-flips</c> does five thousand such runs.</summary>
 [Trait("Size", "Medium")]
 public sealed class BitFlipRunTests
 {

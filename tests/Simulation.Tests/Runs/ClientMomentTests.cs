@@ -27,7 +27,7 @@ public sealed class ClientMomentTests
         var recording = new RunScript();
         RunResult drawn = Run(plan, recording);
 
-        // One in 20 ms makes 500; the moments alone make less than 100.
+        // One restart every 20 ms makes 500. The selected moments alone make fewer than 100.
         Assert.InRange(recording.Steps.Count(timed => timed.Step is RestartClientStep), 300, 700);
         Assert.Equal(drawn.ToString(), Simulator.Run(plan, new RunOptions { Script = recording }).ToString());
     }

@@ -12,7 +12,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>A native client has written once, and is then told what no correct node or router says.</summary>
+/// <summary>A native client writes once, and then receives something that no correct node or router would send.</summary>
 public sealed class ClientQueryResponseTests
 {
     private readonly Stage _stage = new("c0 put x 1; until c0 ok", "native-clients 1");
@@ -54,7 +54,7 @@ public sealed class ClientQueryResponseTests
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
     }
 
-    /// <summary>A new session knows nothing of the write, and so stands for one that forgets a cancellation.</summary>
+    /// <summary>A new session does not know the write, so it stands in for a session that forgets a cancellation.</summary>
     [Fact]
     public void A_cancelled_write_is_given_back()
     {
@@ -112,7 +112,7 @@ public sealed class ClientQueryResponseTests
             Way.OnWake();
         }
 
-        // The router does not know the second connection, so it never hangs up.
+        // The router does not know the second connection, so it never closes it.
         AnswerAndWait(Way.Wire!);
         SimulatedWire unknown = new Stage().World.Wires.Dial(Way, 0, 77, 0);
         Red("ANS", "stays with a node that has found no leader", () => AnswerAndWait(unknown));

@@ -48,7 +48,7 @@ public sealed class ContentsTests
         Assert.NotEqual(0, contents.RunsWith(Quantity.UnattendedFaultPairs));
         if (count < SeedsForAll) return;
 
-        // That a plan gives a fault a weight does not show that it ever comes.
+        // A fault's weight in a plan does not prove that the fault ever occurs.
         IEnumerable<Type> kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract);
         Assert.Empty(kinds.Except(happened).Except(OfScenariosOnly));
         Assert.Empty(contents.MissingPairs);
@@ -59,9 +59,9 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 256 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
-        // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
+        // Lost values are repaired individually long before a full state arrives. The scenario lost-value-does-not-come-back has that transfer.
         // A reload needs a change of leader during a build, which the scenario released-store-is-reloaded has.
-        // About 1.4% of all seeds have a message from an outdated program. Three such runs would be missing by chance after one change in seven.
+        // About 1.4% of all seeds have a message from an outdated release. Requiring three such runs would fail by chance after one change in seven.
         Assert.Empty(Enum.GetValues<Quantity>().Except([Quantity.MendedStates, Quantity.ReloadedStores])
             .Where(quantity => contents.RunsWith(quantity) < (quantity == Quantity.OutdatedMessages ? 1 : RunsOfAPathMin))
             .Select(quantity => $"{quantity}: {contents.RunsWith(quantity)} runs").ToList());

@@ -7,7 +7,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>Each judge is asked of a sound cluster, and of one that is secretly hindered or is held to other options than it has.</summary>
+/// <summary>Each checker runs on a healthy cluster, and on one that has a hidden fault or is checked against options that it does not use.</summary>
 public sealed class JudgeTests
 {
     private static readonly TimeSpan Patience = Ms(3000);

@@ -3,7 +3,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>One node's disk is in trouble, and the others must not pay for it.</summary>
+/// <summary>A problem with one node's disk must not harm the other nodes.</summary>
 public sealed class OneBadDiskTests
 {
     private const string Paged = "clients 1, pages 512, page-cache 0, addresses yes", Upgrade = "upgrade n1; wait 100ms;";

@@ -17,7 +17,7 @@ public sealed class SimulatorTests
         Assert.Equal(first.History.Events.Count, second.History.Events.Count);
     }
 
-    /// <summary>A sweep that ended by it would not say which of its seeds it was.</summary>
+    /// <summary>If the exception ended the sweep, the sweep would not report which seed caused it.</summary>
     [Fact]
     public void An_exception_that_nobody_has_foreseen_fails_its_run_and_no_other()
     {
@@ -77,7 +77,7 @@ public sealed class SimulatorTests
         Assert.Equal(result.History.Events.Count, back.Events.Count);
     }
 
-    /// <summary>Nothing but strikes: whatever went wrong, went wrong there.</summary>
+    /// <summary>The plan injects faults only at selected moments, so every fault of the run occurred at one.</summary>
     [Theory]
     [InlineData(Moment.FirstCommit)]
     [InlineData(Moment.Commit)]
@@ -89,7 +89,7 @@ public sealed class SimulatorTests
     {
         RunPlan calm = SpeedPlan.Steady(TimeSpan.FromSeconds(20));
 
-        // A conflict takes two leaders of different terms first.
+        // A conflict first requires two leaders of different terms.
         if (moment == Moment.Conflict) calm = calm with { Faults = calm.Faults.With(Moment.FirstCommit, 1) };
         RunPlan plan = calm with { Faults = calm.Faults.With(moment, 1) with { DurationMax = TimeSpan.FromSeconds(3) } };
         RunResult result = Simulator.Run(plan);

@@ -29,7 +29,7 @@ public sealed class TypedArgumentsTests : IDisposable
     [Fact]
     public void A_sweep_of_one_number_says_how_to_ask_for_so_many()
     {
-        // The filter leaves the seed out, which saves its run.
+        // The filter excludes the seed, so the test does not have to run it.
         int seed = Enumerable.Range(10, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
         string error = Run("sweep", "--seeds", $"{seed}", "--witnesses").Error;
         Assert.Contains($"runs only seed {seed}. To run {seed} seeds, use --seeds 1-{seed}", error, StringComparison.Ordinal);

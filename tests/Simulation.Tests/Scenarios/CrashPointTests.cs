@@ -5,16 +5,16 @@ using Xunit.Abstractions;
 namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>
-/// Power loss of all nodes at each boundary of I/O (SCENARIOS 13; etcd #14370, #12589, d-engine #446): a node ends before, in the middle of, or after each
-/// operation of its disk, and before each message, submission and answer of its passes; in that instant the power goes everywhere. What clients were told must
-/// be there afterwards.
+/// Tests a power loss of all nodes at each I/O boundary (SCENARIOS 13; etcd #14370, #12589, d-engine #446). A node crashes before, during or
+/// after each disk operation, and before each message, submission and response of its passes. At that instant, all nodes lose power.
+/// Everything that was acknowledged to clients must survive.
 /// </summary>
 [Trait("Size", "Medium")]
 public sealed class CrashPointTests(ITestOutputHelper output)
 {
     private static readonly string[] OfDisk = ["ends the process before change", "ends the process after 21 bytes of write", "ends the process after change"];
 
-    /// <summary>What the loss of power leaves, and whether n1 and n3 have slow disks: then n2 acknowledges what no other node has on disk.</summary>
+    /// <summary>What survives the power loss, and whether n1 and n3 have slow disks, so that n2 acknowledges entries that are on no other disk.</summary>
     private static readonly (string Loss, string SlowDisks)[] Circumstances =
     [
         ("losing what was not synced", "run"),
@@ -40,7 +40,7 @@ public sealed class CrashPointTests(ITestOutputHelper output)
         Assert.InRange(cases, TestSize.Of(30, 200), 2000);
     }
 
-    /// <summary>Tries the first, the second and so on, until one lies beyond the end of the work; gives how many there were.</summary>
+    /// <summary>Tries each crash point in turn, until one lies beyond the end of the work. Returns the number of crash points.</summary>
     private static int TryEach(int node, Func<int, string> fault, string loss, string slowDisks)
     {
         for (int point = 1; ; point++)

@@ -6,7 +6,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>From one node to five, under a client that knows node 1 only. Only the kill may fail a write.</summary>
+/// <summary>A cluster grows from one node to five, under a client that knows only node 1. Only the crash may fail a write.</summary>
 [Trait("Size", "Medium")]
 public sealed class GrowthRegimeTests
 {
@@ -45,7 +45,7 @@ public sealed class GrowthRegimeTests
 
     private string Writes(int count) => string.Concat(Enumerable.Range(0, count).Select(_ => $"c0 put x {++_written}\nwait 5ms\nuntil c0 ok within 2s\n"));
 
-    /// <summary>The seed draws what the files of the four say.</summary>
+    /// <summary>The seed selects the configuration of the four joining nodes.</summary>
     private static bool AreAllPromotable(int seed)
     {
         var files = new SimulatedAddresses(PlainPlan.Create() with { Seed = (ulong)seed, NodeCount = 5, Spares = 4, HasAddresses = true });

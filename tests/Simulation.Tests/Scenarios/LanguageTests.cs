@@ -8,7 +8,7 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>Each statement and setting that the parser knows is on the page, and has an example in statements.txt or settings.txt that needs it.</summary>
+/// <summary>Each statement and setting of the parser is documented, and has an example in statements.txt or settings.txt that needs it.</summary>
 [Trait("Size", "Medium")]
 public sealed partial class LanguageTests
 {
@@ -49,7 +49,7 @@ public sealed partial class LanguageTests
     public void Every_word_that_begins_a_statement_has_an_example() =>
         Assert.All(Verbs, verb => Assert.Contains(Statements, example => Regex.IsMatch(example, $@"(^|[;!] )\[{verb}[] ]")));
 
-    /// <summary>Read from the parsers' sources. Conditions have <see cref="ConditionTests"/>; 'cut nothing' is meant to do nothing.</summary>
+    /// <summary>The words come from the parsers' sources. <see cref="ConditionTests"/> covers conditions, and 'cut nothing' has no effect.</summary>
     [Fact]
     public void Every_optional_word_of_a_statement_has_an_example()
     {
@@ -79,7 +79,7 @@ public sealed partial class LanguageTests
         Assert.Empty(kinds.Except(needed.Select(step => step.GetType())));
         Assert.Empty(FrameText.Fields.Keys.Except(needed.OfType<SendStep>().Select(send => send.Kind)));
 
-        // A budget, proofs of logins, and the transfer of a value or of a state machine's state cannot be made by hand.
+        // Messages about a budget, credentials, or the transfer of a value or of a state machine's state cannot be made by hand.
         Assert.Equal(
             [
                 MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk, MessageKind.LoginNotice, MessageKind.ValueRequest,

@@ -7,8 +7,8 @@ using Xunit.Abstractions;
 namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>
-/// lease-drift.scenario with other clocks (SCENARIOS 10). With a timeout T, a lease L and clocks wrong by a share d, the leader's slow and the others' fast,
-/// the lease ends in time while L / (1 - d) &lt;= T / (1 + d). For 90 ms of 100 that is up to 5.3%, and for 60 ms up to 25%.
+/// Runs lease-drift.scenario with other clocks (SCENARIOS 10). Take a timeout T, a lease L and a drift d, where the leader's clock is slow and
+/// the others are fast. The lease ends in time if L / (1 - d) &lt;= T / (1 + d). With T = 100 ms, d may reach 5.3% for L = 90 ms, and 25% for 60 ms.
 /// </summary>
 public sealed class LeaseDriftTests(ITestOutputHelper output)
 {

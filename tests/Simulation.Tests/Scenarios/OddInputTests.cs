@@ -4,7 +4,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>Input that can be read, and is at the edge of what makes sense, gets a true answer.</summary>
+/// <summary>Valid but unusual input gets an accurate result.</summary>
 public sealed class OddInputTests
 {
     private const string Led = "elect n1; c0 put x 1; until c0 ok; wait 50ms; ";

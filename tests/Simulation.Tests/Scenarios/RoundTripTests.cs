@@ -20,7 +20,7 @@ public sealed class RoundTripTests
     private static readonly Link[] Links = [new(0, 1), new(1, 0), new(2, 0)];
     private static readonly TimeSpan Time = TimeSpan.FromMilliseconds(7.25);
 
-    /// <summary>Of each kind of step, and of each way in which it is written.</summary>
+    /// <summary>Examples of each kind of step, and of each way in which it is written.</summary>
     private static readonly Step[] Steps =
     [
         new CrashStep(0, Unsynced.Stays, Lasting.Forever),

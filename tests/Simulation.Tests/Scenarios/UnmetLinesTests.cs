@@ -4,7 +4,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>A line that does not hold: the result names it, and says what is the case.</summary>
+/// <summary>When a line's expectation is not met, the result names the line and describes the actual state.</summary>
 public sealed class UnmetLinesTests
 {
     [Theory]

@@ -2,7 +2,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>A line that cannot be read: the message names it, says what is wrong, and what would be right.</summary>
+/// <summary>When a line cannot be parsed, the message names the line, the problem, and the correct form.</summary>
 public sealed class WrongLinesTests
 {
     [Theory]

@@ -20,7 +20,7 @@ public sealed class ShrinkerTests
         return Shrinker.Shrink(Failing.Value, () => ++runs > 9000, null);
     });
 
-    /// <summary>Clocks far beyond the bound that leases allow for: reads by lease are stale, and the run fails as it should.</summary>
+    /// <summary>The clocks drift far more than leases allow for, so lease reads are stale, and the run fails as it should.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public void A_failing_run_becomes_a_short_scenario_that_fails_in_the_same_way()
@@ -43,7 +43,7 @@ public sealed class ShrinkerTests
         Assert.Equal("", result.Scenario);
     }
 
-    /// <summary>It failed at the tenth of a microsecond, and rounding its end was undone by cutting the run off where it fails.</summary>
+    /// <summary>Regression: a run failed at a time precise to 0.1 microseconds, and cutting the run off there undid the rounding of its end.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public void The_end_of_a_shrunk_run_is_a_round_instant_behind_the_failure()
@@ -65,7 +65,7 @@ public sealed class ShrinkerTests
         Assert.Contains($"VIOLATION {run.Reason.Split('\n')[0]}", top, StringComparison.Ordinal);
     }
 
-    /// <summary>Of what went wrong with nothing done to the world no decision was left, and the shrinker failed for want of a last client.</summary>
+    /// <summary>Regression: a failure that needed no steps left no decisions, and the shrinker failed because there was no last client.</summary>
     [Fact]
     public void Nothing_but_a_world_can_be_left_of_a_run()
     {
@@ -79,7 +79,7 @@ public sealed class ShrinkerTests
         Assert.Empty(attempts.Best.Decisions);
     }
 
-    /// <summary>Most failures owe nothing to snapshots: people who read the scenario need not think of them then.</summary>
+    /// <summary>Most failures do not depend on snapshots, and then the scenario's readers should not have to consider them.</summary>
     [Fact]
     public void A_world_in_which_no_snapshot_is_due_is_tried_first()
     {
@@ -90,7 +90,7 @@ public sealed class ShrinkerTests
         Assert.DoesNotContain("snapshot", ScenarioWriter.Write(SimplerWorlds.Of(plan)[0], [], new RunScript(), []), StringComparison.Ordinal);
     }
 
-    /// <summary>Rounded alone, the second of two steps of one instant came to stand before the first one.</summary>
+    /// <summary>Regression: when it was rounded alone, the second of two simultaneous steps moved before the first.</summary>
     [Fact]
     public void Rounding_keeps_the_order_of_steps_of_one_instant()
     {
@@ -109,7 +109,7 @@ public sealed class ShrinkerTests
         static Decision At(int milliseconds, Step step) => new() { Timed = new TimedStep(TimeSpan.FromMilliseconds(milliseconds), step) };
     }
 
-    /// <summary>A scenario starts its nodes first; a script did what it says before they ran, so that what failed as a script passed as a scenario.</summary>
+    /// <summary>Regression: a scenario starts its nodes first, but a script ran its steps before that, so a failing script passed as a scenario.</summary>
     [Fact]
     public void A_step_at_the_very_beginning_does_the_same_in_a_run_and_in_its_scenario()
     {

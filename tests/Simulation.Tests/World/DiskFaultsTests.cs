@@ -17,8 +17,9 @@ public sealed class DiskFaultsTests
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 64 << 10, ZeroAheadBytes = 4096 };
 
     /// <summary>
-    /// Found by a mutant that only shifted elections (V6, seed 58): the zeros that a log writes ahead of use had long been synced, and the place lay within the
-    /// last group, which has no witness. Whatever turns over must be told from a torn tail: damage, or nothing lost.
+    /// Found by a mutant that only shifted elections (V6, seed 58). The zeros that a log writes ahead of use had long been synced, but the location
+    /// was in the last group, which no later record proves durable. Every injected corruption must be distinguishable from a torn tail: it is
+    /// either reported as corruption, or loses nothing.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -30,7 +31,7 @@ public sealed class DiskFaultsTests
         Fill(disk, faults, from: 1);
         if (restarts)
         {
-            // A group of which the process has not heard any more that it is durable; what comes after vouches for it.
+            // The process never learns that this group is durable. The records after it prove that it is.
             using WriteAheadLog log = Open(disk, out long last);
             faults.BeginGroup();
             Write(log, last + 1);

@@ -15,7 +15,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.World;
 
-/// <summary>What watches the work on a disk gets a real log that skips its sync, or a work that does not know of all that was written.</summary>
+/// <summary>Gives the disk checkers a real log that skips its sync, or a log worker that is unaware of some of the writes.</summary>
 public sealed class DiskWorkTests : IDisposable
 {
     private readonly Stage _stage = new();
@@ -123,7 +123,7 @@ public sealed class DiskWorkTests : IDisposable
         Red("SNAP", "although its checksums are right: unknown piece", () => Receive(() => throw new InvalidDataException("unknown piece")));
     }
 
-    /// <summary>As a work would that does not count what it writes.</summary>
+    /// <summary>Writes a batch like a log worker that does not count its writes.</summary>
     private void WriteUnnoticed(PersistBatch batch)
     {
         _watched.Groups.BeginStep(_stage.World.Queue.Now);

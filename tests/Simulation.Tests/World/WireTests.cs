@@ -11,7 +11,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.World;
 
-/// <summary>Frames that no correct node sends, where they leave and where they arrive.</summary>
+/// <summary>Frames that no correct node sends are detected, both when they are sent and when they arrive.</summary>
 public sealed class WireTests
 {
     private readonly Stage _stage = new();
@@ -58,7 +58,7 @@ public sealed class WireTests
 
     private SimulatedFrame OfN2(byte[] bytes) => new(bytes, new SenderDirectory(_stage.Raft(2).Stamp, _stage[2].Truth.Past));
 
-    /// <summary>Its length and its checksums are right.</summary>
+    /// <summary>Returns a frame without a body, whose length and checksums are valid.</summary>
     private byte[] WithoutBody(MessageKind kind)
     {
         byte[] frame = _right[..FrameFormat.OverheadBytes];

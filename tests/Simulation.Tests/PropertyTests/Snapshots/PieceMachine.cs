@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
-/// <summary>A state machine whose state is any pieces of bytes.</summary>
+/// <summary>A state machine whose state consists of arbitrary pieces of bytes.</summary>
 internal sealed class PieceMachine(bool hasDigest = true) : IStateMachine
 {
     private Applier? _applier;
@@ -18,7 +18,7 @@ internal sealed class PieceMachine(bool hasDigest = true) : IStateMachine
         return digest;
     }
 
-    /// <summary>For a snapshot that has no sessions.</summary>
+    /// <summary>Begins to restore a snapshot that has no sessions.</summary>
     public SnapshotRestore BeginSnapshot() => (_applier ??= new Applier(this, new SessionOptions())).BeginRestore();
 
     public IStateCapture Capture() => throw new NotSupportedException();

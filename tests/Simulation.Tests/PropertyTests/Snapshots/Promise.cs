@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
-/// <summary>How the property tests of snapshots judge and draw.</summary>
+/// <summary>Assertions and random generators for the property tests of snapshots.</summary>
 internal static class Promise
 {
     public static void Holds(bool isKept, string promise)

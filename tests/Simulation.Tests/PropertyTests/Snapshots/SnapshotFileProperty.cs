@@ -11,8 +11,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
 /// <summary>
-/// A file with long and short chunks, which a faulty or a later program may have written, and which has bits flipped, is cut or is made longer. A start
-/// repairs, refuses or calls it damaged as docs/operating/recovery.md says, the scrub finds any flaw, and the verifier says what <see cref="VerifierModel"/> says.
+/// Generates a file with long and short chunks, as a faulty or a later release may have written it, and flips bits in it, truncates it or
+/// extends it. Startup must repair it, reject it or report it as corrupted, as docs/operating/recovery.md describes. The scrub must detect
+/// any flaw, and the verifier must agree with <see cref="VerifierModel"/>.
 /// </summary>
 internal sealed class SnapshotFileProperty
 {
@@ -22,7 +23,7 @@ internal sealed class SnapshotFileProperty
     private readonly LogPosition _last = new(3, 17);
     private readonly List<byte[]> _pieces = [];
 
-    /// <summary>Of the header and each chunk.</summary>
+    /// <summary>One part for the header, and one for each chunk.</summary>
     private readonly List<Part> _parts = [new()];
     private readonly PieceMachine _machine;
     private readonly SnapshotImage _image;
@@ -108,7 +109,7 @@ internal sealed class SnapshotFileProperty
         _parts[^1].IsMalformed = _flaw is Flaw.WrongCount or Flaw.LongEnd;
     }
 
-    /// <summary>Two flips in one chunk are never taken for one, if they spare its length.</summary>
+    /// <summary>Corrupts the file. Two flips in one chunk are never mistaken for one, provided that they leave its length intact.</summary>
     private byte[] Spoil()
     {
         byte[] bytes = _image.ToArray();
@@ -124,7 +125,8 @@ internal sealed class SnapshotFileProperty
                 ? _random.Between(32, (8 * length) - 2)
                 : _random.OneOf(0, 64, 96, _random.Next(96), _random.Next(8 * length)) % (8 * length);
 
-            // A wrong length that fits into the file looks like another flipped bit by a small chance (docs/internals/repair.md), which no model foresees.
+            // A wrong length that fits into the file has a small chance of looking like another flipped bit (docs/internals/repair.md),
+            // which no model can predict.
             if (i > 0 && bit < 16) bit += 16;
             for (long at = bit; at < bit + _parts[i].Flips; at++) bytes[start + (at / 8)] ^= (byte)(1 << (int)(at % 8));
         }
@@ -198,13 +200,13 @@ internal sealed class SnapshotFileProperty
 
         public bool IsDigest { get; init; }
 
-        /// <summary>The digest of the state shows whether a repair of it is right.</summary>
+        /// <summary>Whether the digest of the state shows if a repair of this part is correct.</summary>
         public bool IsProvedByDigest { get; init; }
 
-        /// <summary>Only another program can have written it.</summary>
+        /// <summary>Whether only a different binary can have written this part.</summary>
         public bool IsRefused { get; set; }
 
-        /// <summary>No program can.</summary>
+        /// <summary>Whether no binary can have written this part.</summary>
         public bool IsMalformed { get; set; }
     }
 

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
-/// <summary>The bytes of a snapshot as docs/internals/snapshot-format.md has them, by no code of the engine but the checksum.</summary>
+/// <summary>Builds a snapshot as docs/internals/snapshot-format.md specifies it, using none of the engine's code except the checksum.</summary>
 internal sealed class SnapshotImage
 {
     public const int HeaderBytes = 36;
@@ -30,10 +30,10 @@ internal sealed class SnapshotImage
         Append(header, []);
     }
 
-    /// <summary>Where the header ends, and each chunk.</summary>
+    /// <summary>The end offsets of the header and of each chunk.</summary>
     public List<int> Ends { get; } = [];
 
-    /// <summary>Of what has been added so far.</summary>
+    /// <summary>The ID of the snapshot as built so far.</summary>
     public SnapshotId Id => new(_last, _bytes.Count, _checksum);
 
     public static string NameOf(LogPosition last, string suffix) =>

@@ -5,7 +5,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
-/// <summary>What <see cref="SnapshotVerifier"/> must say of any bytes, in pieces of any size: each chunk and each flaw, once.</summary>
+/// <summary>Models what <see cref="SnapshotVerifier"/> must report for any bytes, in pieces of any size: each chunk and each flaw, once.</summary>
 internal static class VerifierModel
 {
     private const string OtherVersion = "another version";
@@ -39,7 +39,7 @@ internal static class VerifierModel
         Promise.Same(verifier.IsWhole, flaws.Count == 0, "whether a snapshot verifies");
     }
 
-    /// <returns>Words of the flaw behind which nothing can be read; null: there is none.</returns>
+    /// <returns>A fragment of the message for the flaw after which nothing can be read, or null if there is no such flaw.</returns>
     private static string? Read(ReadOnlySpan<byte> bytes, List<SnapshotChunkFound> chunks, List<string> flaws)
     {
         const string noSnapshot = "is not a DEngine snapshot";
