@@ -20,7 +20,7 @@ public sealed class BackupCollectionTests
     private BackupCollection Shelf => _stage.World.Backups;
 
     [Fact]
-    public void A_directory_with_entries_is_saved()
+    public void A_data_directory_that_has_entries_must_produce_a_backup()
     {
         Take();
         Assert.Equal(1, Shelf[0].Last.Index);
@@ -29,7 +29,7 @@ public sealed class BackupCollectionTests
     }
 
     [Fact]
-    public void A_backup_without_a_warning_has_all_that_was_acknowledged()
+    public void A_backup_without_a_warning_contains_every_acknowledged_entry()
     {
         DirectoryImage older = _stage[2].Copy();
         _stage.World.Perform(new ProposeStep(0, 1));
@@ -41,7 +41,7 @@ public sealed class BackupCollectionTests
     }
 
     [Fact]
-    public void The_backup_of_a_node_that_has_lost_something_has_a_warning()
+    public void The_backup_of_a_node_that_has_lost_data_must_have_a_warning()
     {
         using SimulatedDisk copy = _stage[2].Disk.Copy();
         copy.ProcessCrash();

@@ -24,16 +24,16 @@ public sealed class RestoreCheckerTests
     }
 
     [Fact]
-    public void A_right_backup_passes() => _world.Restores.Judge(_backup, meetsOld: true);
+    public void A_correct_backup_passes() => _world.Restores.Judge(_backup, meetsOld: true);
 
     [Fact]
-    public void A_backup_that_is_cut_short_fails() => Fails(_backup with { Bytes = _backup.Bytes[..^1] }, "does not verify");
+    public void A_truncated_backup_fails() => Fails(_backup with { Bytes = _backup.Bytes[..^1] }, "does not verify");
 
     [Fact]
-    public void A_backup_of_another_index_fails() => Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1)] }, "says that it ends at");
+    public void A_backup_that_ends_at_the_wrong_index_fails() => Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1)] }, "says that it ends at");
 
     [Fact]
-    public void A_backup_with_another_value_than_the_model_fails()
+    public void A_backup_with_a_value_that_differs_from_the_model_fails()
     {
         Entry last = _backup.Entries[^1];
         var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);

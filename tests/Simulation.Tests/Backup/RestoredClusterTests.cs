@@ -24,7 +24,7 @@ public sealed class RestoredClusterTests
     }
 
     [Fact]
-    public void A_restored_node_has_the_digest_that_the_entries_give()
+    public void A_restored_node_has_the_digest_that_the_entries_produce()
     {
         // The records stay the same, so the model of the store does not detect the change.
         Entry[] entries = [.. Backup.Entries];
@@ -40,7 +40,7 @@ public sealed class RestoredClusterTests
     }
 
     [Fact]
-    public void A_node_of_the_old_cluster_takes_no_entries_of_the_new_one()
+    public void A_node_of_the_old_cluster_accepts_no_entries_from_the_new_one()
     {
         RestoredCluster right = Restore(Backup, nodes: 3), wrong = Restore(Backup, nodes: 3);
         right.Form();
@@ -52,7 +52,7 @@ public sealed class RestoredClusterTests
     }
 
     [Fact]
-    public void A_backup_verifies_and_ends_where_it_is_said_to()
+    public void A_backup_passes_verification_and_ends_at_the_expected_position()
     {
         static void Verify(Backup backup)
         {
@@ -67,7 +67,7 @@ public sealed class RestoredClusterTests
 
     /// <summary>The intact backup stands in for a corrupted one that neither verification nor the restore detects.</summary>
     [Fact]
-    public void A_damaged_backup_neither_verifies_nor_is_restored()
+    public void A_corrupted_backup_is_neither_verified_nor_restored()
     {
         DeterministicRandom random = DeterministicRandom.For(1, 0);
         SnapshotId id = BackupFileChecker.Verify(Backup, ref random);
@@ -77,7 +77,7 @@ public sealed class RestoredClusterTests
     }
 
     [Fact]
-    public void An_interrupted_restore_leaves_the_whole_backup_or_no_snapshot()
+    public void An_interrupted_restore_leaves_the_complete_backup_or_no_snapshot()
     {
         using var disk = new SimulatedDisk();
         using IDiskFile file = disk.Create("restored.snap");
@@ -88,7 +88,7 @@ public sealed class RestoredClusterTests
     }
 
     [Fact]
-    public void What_another_checker_finds_in_a_restored_cluster_is_said_of_the_backup()
+    public void A_violation_that_another_checker_finds_in_a_restored_cluster_is_attributed_to_the_backup()
     {
         RestoreChecker judge = _stage.World.Restores;
         Entry last = Backup.Entries[^1];

@@ -91,7 +91,7 @@ public sealed class AgainstBruteForceTests
         });
 
     [Property(MaxTest = 3000, StartSize = 60, EndSize = 100, Replay = Seed)]
-    public Property The_operation_named_is_the_one_whose_completion_broke_the_history() =>
+    public Property The_reported_operation_is_the_one_whose_completion_made_the_history_non_linearizable() =>
         Prop.ForAll(Choices(), choices =>
         {
             History history = Build(choices, LinearizabilityModel.KeyValue, 10);

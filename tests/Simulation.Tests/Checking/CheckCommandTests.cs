@@ -18,14 +18,14 @@ public sealed class CheckCommandTests
         """;
 
     [Fact]
-    public void A_linearizable_history_ends_with_0()
+    public void A_linearizable_history_exits_with_code_0()
     {
         (int code, string output, string error) = Run(Fine, "check", "--history", "-", "--model", "register");
         Assert.Equal((0, "ok: 1 operations on 1 keys linearizable\n", ""), (code, output.ReplaceLineEndings("\n"), error));
     }
 
     [Fact]
-    public void A_violation_ends_with_1_and_is_explained()
+    public void A_violation_exits_with_code_1_and_is_explained()
     {
         (int code, string output, _) = Run(Stale, "check", "--history", "-", "--model", "cas");
         Assert.Equal(1, code);
@@ -33,7 +33,7 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Json_says_the_same_to_scripts()
+    public void The_JSON_output_reports_the_verdict_and_the_violation()
     {
         (int code, string output, _) = Run(Stale, "check", "--history", "-", "--model", "kv", "--json");
         JsonElement json = JsonDocument.Parse(output).RootElement;
@@ -43,7 +43,7 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Undecided_is_never_an_ok()
+    public void An_undecided_check_exits_with_code_1()
     {
         var text = new StringWriter();
         HistoryWriter.Write(text, new SimulatedRegister(1) { OperationCount = 300, ValueCount = 5 }.Run());
@@ -62,7 +62,7 @@ public sealed class CheckCommandTests
     [InlineData("check --history / --model kv")]
     [InlineData("chekc")]
     [InlineData("")]
-    public void Wrong_use_ends_with_2_and_says_why(string arguments)
+    public void A_usage_error_exits_with_code_2_and_prints_a_message(string arguments)
     {
         (int code, _, string error) = Run(Fine, arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal(2, code);
@@ -74,7 +74,7 @@ public sealed class CheckCommandTests
     [InlineData(Fine + "\n{}", "standard input:3: field \"process\" is missing")]
     [InlineData("""{"process":1,"type":"invoke","f":"delete","key":"x","time":1}""", "standard input: delete by process 1")]
     [InlineData("", "standard input: the history contains no operations")]
-    public void A_file_that_cannot_be_judged_ends_with_2_and_names_the_line(string history, string message)
+    public void A_file_that_cannot_be_checked_exits_with_code_2_and_reports_the_location_and_the_cause(string history, string message)
     {
         (int code, string output, string error) = Run(history, "check", "--history", "-", "--model", "cas");
         Assert.Equal((2, ""), (code, output));
@@ -82,7 +82,7 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Help_ends_with_0() => Assert.Equal(0, Run("", "check", "--help").Code);
+    public void Help_exits_with_code_0() => Assert.Equal(0, Run("", "check", "--help").Code);
 
     private static (int Code, string Output, string Error) Run(string input, params string[] arguments)
     {

@@ -37,7 +37,7 @@ public sealed class ForeignHistoryTests
     [InlineData(Register, "3", "not linearizable")]
     [InlineData(Pairs, "4", "ok: 3 operations on 2 keys")]
     [InlineData(Pairs, "3", "not linearizable: key \"7\"")]
-    public void A_history_of_Jepsen_is_judged(string history, string seen, string verdict) =>
+    public void A_Jepsen_history_gets_the_correct_verdict(string history, string seen, string verdict) =>
         Assert.StartsWith(verdict, Check(Encoding.UTF8.GetBytes(history.Replace("SEEN", seen, StringComparison.Ordinal))), StringComparison.Ordinal);
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class ForeignHistoryTests
     [InlineData("utf-16", true, "not linearizable")]
     [InlineData("utf-16", false, "standard input:1: not UTF-8")]
     [InlineData("latin1", false, "standard input:1: not UTF-8")]
-    public void An_encoding_is_read_or_named(string name, bool hasMark, string answer)
+    public void A_supported_encoding_is_read_and_any_other_is_reported(string name, bool hasMark, string answer)
     {
         Encoding encoding = Encoding.GetEncoding(name);
         Assert.StartsWith(answer, Check([.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(Stale)]), StringComparison.Ordinal);
@@ -61,7 +61,7 @@ public sealed class ForeignHistoryTests
     [InlineData(Stale + "\n" + """{"process":1,"type":"invoke","f":"read","time":9}""", ":5: field \"key\" is missing here")]
     [InlineData("{:type :invoke, :f :read, :process 0}", "EDN")]
     [InlineData("[\n{}\n]", "one object per line")]
-    public void What_cannot_be_judged_is_named(string history, string message) =>
+    public void The_error_for_an_unreadable_history_names_the_cause(string history, string message) =>
         Assert.Contains(message, Check(Encoding.UTF8.GetBytes(history)), StringComparison.Ordinal);
 
     private static string Check(byte[] history)

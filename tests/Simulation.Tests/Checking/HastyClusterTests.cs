@@ -10,7 +10,7 @@ public sealed class HastyClusterTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_cluster_whose_followers_answer_reads_at_once_is_refused_and_the_operations_are_named(int seed)
+    public void A_cluster_whose_followers_serve_stale_reads_fails_the_check_and_the_operations_are_reported(int seed)
     {
         History history = new HastyCluster(seed).Run();
         (int code, string output) = Check(history);
@@ -31,7 +31,7 @@ public sealed class HastyClusterTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void The_same_cluster_is_accepted_when_no_follower_is_late(int seed)
+    public void The_same_cluster_passes_when_no_follower_lags(int seed)
     {
         (int code, string output) = Check(new HastyCluster(seed) { LagMax = 0 }.Run());
         Assert.Equal((0, "ok: 400 operations on 3 keys linearizable\n"), (code, output.ReplaceLineEndings("\n")));

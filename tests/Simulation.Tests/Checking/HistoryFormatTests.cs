@@ -28,7 +28,7 @@ public sealed class HistoryFormatTests
     }
 
     [Fact]
-    public void Outcomes_and_times_reach_the_operations()
+    public void Parsed_operations_have_the_outcomes_and_times_of_their_events()
     {
         History history = Read("""
             {"process":1,"type":"invoke","f":"write","key":"x","value":1,"time":1}
@@ -72,7 +72,7 @@ public sealed class HistoryFormatTests
     [InlineData("0.1", "0.10000000000000000000000000001")]
     [InlineData("1", "-1")]
     [InlineData("1e400", "1e401")]
-    public void Numbers_that_a_double_would_confuse_stay_apart(string one, string other) => Assert.NotEqual(Number(one), Number(other));
+    public void Numbers_that_a_double_would_confuse_stay_distinct(string one, string other) => Assert.NotEqual(Number(one), Number(other));
 
     [Theory]
     [InlineData("", "not valid JSON", "{")]
@@ -102,7 +102,7 @@ public sealed class HistoryFormatTests
     [InlineData(Invoke, "a different value", """{"process":3,"type":"ok","f":"write","key":"x","value":2,"time":11}""")]
     [InlineData(Invoke, "goes back", """{"process":3,"type":"ok","f":"write","key":"x","time":9}""")]
     [InlineData(Read3, "must say what was read", """{"process":3,"type":"ok","f":"read","key":"x","time":2}""")]
-    public void A_bad_line_is_named_with_its_number_and_the_reason(string before, string reason, string line)
+    public void An_invalid_line_is_reported_with_its_number_and_the_reason(string before, string reason, string line)
     {
         var error = Assert.Throws<HistoryFormatException>(() => Read(before + "\n" + line));
         Assert.Equal(2, error.LineNumber);
@@ -110,7 +110,7 @@ public sealed class HistoryFormatTests
     }
 
     [Fact]
-    public void After_info_the_operation_cannot_be_completed_any_more() =>
+    public void An_operation_cannot_be_completed_after_its_info_event() =>
         Assert.Throws<HistoryFormatException>(() => Read("""
             {"process":1,"type":"invoke","f":"write","key":"x","value":1,"time":1}
             {"process":1,"type":"info","f":"write","key":"x","value":1,"time":2}
@@ -118,7 +118,7 @@ public sealed class HistoryFormatTests
             """));
 
     [Fact]
-    public void The_recorder_refuses_misuse()
+    public void The_recorder_rejects_misuse()
     {
         var recorder = new HistoryRecorder();
         Assert.Throws<InvalidOperationException>(() => recorder.Ok(1, TimeSpan.Zero));

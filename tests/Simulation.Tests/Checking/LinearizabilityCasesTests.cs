@@ -121,15 +121,15 @@ public sealed class LinearizabilityCasesTests
     [InlineData("ba", Verdict.Linearizable)]
     [InlineData("a", Verdict.NotLinearizable)]
     [InlineData("aba", Verdict.NotLinearizable)]
-    public void Concurrent_appends_stand_in_the_string_in_some_order_once_each(string read, Verdict verdict) =>
+    public void Concurrent_appends_appear_in_the_string_once_each_in_any_order(string read, Verdict verdict) =>
         Assert.Equal(verdict, Script.Judge($"1 invoke append a; 2 invoke append b; 1 ok; 2 ok; 3 invoke read; 3 ok {read}"));
 
     [Fact]
-    public void A_retried_append_that_was_applied_twice_is_found_out() =>
+    public void A_retried_append_that_was_applied_twice_is_detected() =>
         Assert.Equal(Verdict.NotLinearizable, Script.Judge("1 invoke append a; 1 info; 2 invoke append b; 2 ok; 3 invoke read; 3 ok aba"));
 
     [Fact]
-    public void An_open_append_may_stand_in_the_string_or_not()
+    public void An_open_append_may_be_absent_from_the_string_and_appear_later_at_its_end()
     {
         const string FirstWithout = "1 invoke append a; 1 info; 2 invoke append b; 2 ok; 3 invoke read; 3 ok b; 3 invoke read;";
         Assert.Equal(Verdict.Linearizable, Script.Judge(FirstWithout + "3 ok ba"));
@@ -137,7 +137,7 @@ public sealed class LinearizabilityCasesTests
     }
 
     [Fact]
-    public void However_a_string_came_about_it_is_the_same_value() =>
+    public void Equal_strings_are_the_same_value_however_they_were_built() =>
         Assert.Equal(Verdict.Linearizable, Script.Judge("""
             1 invoke append ab; 1 ok; 1 invoke append c; 1 ok; 2 invoke read; 2 ok abc
             1 invoke delete; 1 ok; 1 invoke write a; 1 ok; 1 invoke append bc; 1 ok; 2 invoke cas abc z; 2 ok; 2 invoke read; 2 ok z
@@ -152,7 +152,7 @@ public sealed class LinearizabilityCasesTests
         Assert.Equal(Verdict.NotLinearizable, Script.Judge("1 invoke write 1; 1 ok; 2 invoke read; 2 ok \"1\""));
 
     [Fact]
-    public void Keys_are_judged_apart_and_every_violating_one_is_named()
+    public void Keys_are_checked_separately_and_every_violating_key_is_reported()
     {
         var recorder = new HistoryRecorder();
         var now = TimeSpan.Zero;
@@ -172,7 +172,7 @@ public sealed class LinearizabilityCasesTests
     }
 
     [Fact]
-    public void Events_of_one_instant_keep_their_recorded_order()
+    public void Events_with_the_same_time_keep_their_recorded_order()
     {
         var recorder = new HistoryRecorder();
         recorder.InvokeWrite(1, "x", HistoryValue.From(1), TimeSpan.Zero);
@@ -188,11 +188,11 @@ public sealed class LinearizabilityCasesTests
         Script.Judge("2 invoke delete; 2 ok; 4 invoke write a; 3 invoke write b; 6 invoke append c; 3 info; 7 invoke read; 7 ok bc; 4 ok; 6 ok; 1 invoke read; 1 ok bc"));
 
     [Fact]
-    public void An_operation_foreign_to_the_model_is_refused() =>
+    public void An_operation_that_the_model_does_not_support_is_rejected() =>
         Assert.Throws<ArgumentException>(() => Script.Judge("1 invoke delete; 1 ok", LinearizabilityModel.Cas));
 
     [Fact]
-    public void A_search_that_reaches_its_bound_says_undecided()
+    public void A_search_that_reaches_its_bound_returns_undecided()
     {
         // Each subset of the nine concurrent appends has a different length. Each is a prefix of the string that is read, and none equals it.
         string history = "99 invoke delete\n"

@@ -11,7 +11,7 @@ public sealed class LongHistoriesTests
     [InlineData(3, 0, 100)]
     [InlineData(4, 5, 10)]
     [InlineData(5, 50, 10)]
-    public void Ten_thousand_operations_on_one_register_are_judged(int seed, int valueCount, int processes)
+    public void Ten_thousand_operations_on_one_register_are_found_linearizable(int seed, int valueCount, int processes)
     {
         var simulated = new SimulatedRegister(seed) { ValueCount = valueCount, ProcessCount = processes };
         History history = simulated.Run();
@@ -24,7 +24,7 @@ public sealed class LongHistoriesTests
     [InlineData(1, 10)]
     [InlineData(2, 10)]
     [InlineData(3, 100)]
-    public void One_stale_read_among_ten_thousand_operations_is_found_and_named(int seed, int processes)
+    public void One_stale_read_among_ten_thousand_operations_is_detected_and_reported(int seed, int processes)
     {
         History history = SimulatedRegister.WithStaleRead(new SimulatedRegister(seed) { ProcessCount = processes }.Run());
         LinearizabilityResult result = Judge(history, LinearizabilityModel.Register);
@@ -38,7 +38,7 @@ public sealed class LongHistoriesTests
     [InlineData(0)]
     [InlineData(5)]
     [Trait("Size", "Long")]
-    public void Few_values_without_unknown_outcomes_leave_a_lost_write_no_excuse(int seed)
+    public void A_wrong_read_is_detected_when_values_repeat_and_no_outcome_is_unknown(int seed)
     {
         // Make one read return a value that the history uses, but nowhere near this read.
         var simulated = new SimulatedRegister(seed) { ValueCount = 50, InfoPerThousand = 0 };
@@ -55,7 +55,7 @@ public sealed class LongHistoriesTests
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 5)]
-    public void Ten_thousand_operations_with_cas_are_judged(int seed, int valueCount)
+    public void Ten_thousand_operations_with_cas_get_the_correct_verdict(int seed, int valueCount)
     {
         History history = new SimulatedRegister(seed) { WithCas = true, ValueCount = valueCount }.Run();
         Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.Cas).Verdict);
@@ -64,7 +64,7 @@ public sealed class LongHistoriesTests
     }
 
     [Fact]
-    public void A_string_grown_by_thousands_of_appends_is_judged()
+    public void A_long_history_of_appends_to_one_string_gets_the_correct_verdict()
     {
         History history = new SimulatedRegister(1) { WithAppends = true, OperationCount = 2_000 }.Run();
         Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.KeyValue).Verdict);
@@ -83,7 +83,7 @@ public sealed class LongHistoriesTests
     [InlineData(1, 30, 50)]
     [InlineData(2, 300, 100)]
     [InlineData(3, 300, 300)]
-    public void A_string_that_is_begun_anew_now_and_then_is_judged_although_many_outcomes_are_unknown(int seed, int infoPerThousand, int resetsPerThousand)
+    public void A_string_that_is_sometimes_reset_gets_the_correct_verdict_although_many_outcomes_are_unknown(int seed, int infoPerThousand, int resetsPerThousand)
     {
         var simulated = new SimulatedRegister(seed)
         {
@@ -135,7 +135,7 @@ public sealed class LongHistoriesTests
     }
 
     [Fact]
-    public void Thousands_of_unknown_outcomes_on_one_key_are_judged()
+    public void A_history_with_over_a_thousand_unknown_outcomes_on_one_key_is_found_linearizable()
     {
         foreach (int values in new[] { 0, 2, 50 })
         {
@@ -146,7 +146,7 @@ public sealed class LongHistoriesTests
     }
 
     [Fact]
-    public void What_is_too_hard_is_undecided_within_the_bound()
+    public void A_history_that_is_too_hard_is_undecided_and_the_search_stays_within_its_bound()
     {
         var simulated = new SimulatedRegister(1)
         {
@@ -163,7 +163,7 @@ public sealed class LongHistoriesTests
     }
 
     [Fact]
-    public void A_history_survives_the_way_through_a_file()
+    public void A_history_round_trips_through_the_file_format()
     {
         History history = new SimulatedRegister(9) { OperationCount = 1_000, WithCas = true }.Run();
         var text = new StringWriter();

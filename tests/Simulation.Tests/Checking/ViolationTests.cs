@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Tests.Checking;
 public sealed class ViolationTests
 {
     [Fact]
-    public void The_first_completion_that_cannot_be_explained_is_named_with_what_was_concurrent()
+    public void The_first_completion_that_cannot_be_explained_is_reported_with_the_concurrent_operations()
     {
         Violation violation = Explain("""
             1 invoke write 1; 1 ok
@@ -27,21 +27,21 @@ public sealed class ViolationTests
     }
 
     [Fact]
-    public void A_value_from_nowhere_is_called_that() =>
+    public void The_explanation_reports_a_value_that_was_never_written() =>
         Assert.Contains(
             "nothing had written 9",
             Explain("1 invoke write 1; 1 ok; 2 invoke read; 2 ok 9").Explanation,
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_read_of_a_failed_write_says_so() =>
+    public void The_explanation_reports_that_a_read_returned_the_value_of_a_failed_write() =>
         Assert.Contains(
             "nothing had written 9, except write(9) by process 3",
             Explain("3 invoke write 9; 3 fail; 2 invoke read; 2 ok 9").Explanation,
             StringComparison.Ordinal);
 
     [Fact]
-    public void The_later_of_two_cas_that_exclude_each_other_is_named()
+    public void The_later_of_two_mutually_exclusive_cas_operations_is_reported()
     {
         Violation violation = Explain("1 invoke cas null 1; 2 invoke cas null 2; 2 ok; 1 ok");
         Assert.Equal((1, HistoryFunction.Cas), (violation.Unplaceable.Process, violation.Unplaceable.Function));
@@ -49,7 +49,7 @@ public sealed class ViolationTests
     }
 
     [Fact]
-    public void An_explanation_stays_short_however_much_was_concurrent()
+    public void An_explanation_stays_short_even_with_hundreds_of_concurrent_operations()
     {
         string history = string.Concat(Enumerable.Range(1, 500).Select(i => $"{i} invoke write {i}; {i} {(i % 3 == 0 ? "info" : "ok")}\n"))
             + string.Concat(Enumerable.Range(501, 500).Select(i => $"{i} invoke write {i}\n"))

@@ -23,7 +23,7 @@ public sealed class AccessCheckerTests
     }
 
     [Fact]
-    public void Admission_lets_in_only_whom_the_model_allows()
+    public void Admission_allows_only_the_users_that_the_model_allows()
     {
         AdmissionChecker.Judge(_stage.Node(1).Access.State, _stage.World.States.Access);
         Red("AUTH", "is Allowed; the model says", () => AdmissionChecker.Judge(AccessState.Blank, _stage.World.States.Access));
@@ -43,7 +43,7 @@ public sealed class AccessCheckerTests
     }
 
     [Fact]
-    public void A_node_that_has_required_logins_goes_on_requiring_them()
+    public void A_node_that_has_required_authentication_must_continue_to_require_it()
     {
         AdministratorChecker checker = _stage.World.Administrators;
         checker.Look(_stage[2], isPass: true);

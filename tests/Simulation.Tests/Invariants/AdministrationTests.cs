@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class AdministrationTests
 {
     [Fact]
-    public void An_order_is_not_decided_before_a_quorum_has_confirmed_the_leader()
+    public void An_admin_request_is_not_decided_before_a_quorum_has_confirmed_the_leader()
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options);
@@ -51,7 +51,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void An_order_ends_in_time_and_no_request_leaves_without_one()
+    public void An_admin_request_ends_in_time_and_no_request_message_is_sent_without_one()
     {
         var stage = new Stage();
         var checker = new AdminRequestClientChecker(stage.Raft(2), stage.Options);
@@ -80,7 +80,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void A_route_to_a_node_that_is_no_member_ends()
+    public void A_route_to_a_non_member_must_expire()
     {
         var stage = new Stage();
         PeerRoute[] routes = [new(new(4), ["n4:1"])];
@@ -91,7 +91,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void A_leader_forgets_what_an_earlier_life_has_acknowledged()
+    public void A_leader_forgets_what_an_earlier_incarnation_of_a_follower_acknowledged()
     {
         var stage = new Stage();
         var checker = new MembershipStatusChecker(stage.Raft(1), stage.Options);
@@ -104,7 +104,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void The_answer_to_a_change_is_true()
+    public void The_status_returned_for_a_membership_change_must_be_accurate()
     {
         var stage = new Stage();
         RaftNode raft = stage.Raft(1);

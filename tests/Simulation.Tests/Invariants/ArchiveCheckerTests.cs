@@ -23,7 +23,7 @@ public sealed class ArchiveCheckerTests
     private ArchiveFile LastRun => Files.Files.Last(file => file.Kind == ArchiveFileKind.Run);
 
     [Fact]
-    public void A_sound_archive_passes_with_every_point_restored()
+    public void An_intact_archive_passes_with_every_point_restored()
     {
         Assert.Equal("", Judge.FindLag(Ms(100)));
         Judge.JudgeAll();
@@ -31,14 +31,14 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
-    public void The_last_point_must_not_be_deleted()
+    public void The_last_restore_point_must_not_be_deleted()
     {
         Files.Delete([LastRun.Name]);
         Red("ARC", "was the last that could be restored", Checker.OnChanged);
     }
 
     [Fact]
-    public void A_point_within_the_period_must_not_be_deleted()
+    public void A_restore_point_within_the_retention_period_must_not_be_deleted()
     {
         ArchiveFile first = Files.Files.First(file => file.Kind == ArchiveFileKind.Full);
         WriteEmpty(ArchiveFile.Full(first.History, LastRun.Last));
@@ -54,7 +54,7 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
-    public void A_follower_forgets_what_it_was_told_of_a_branch_that_has_been_given_up()
+    public void A_follower_forgets_the_archive_progress_of_an_abandoned_branch()
     {
         int follower = _stage[1].IsLeader ? 2 : 1;
         ArchiveProgress progress = _stage.Node(follower).Archive!.Writer.Progress;
@@ -65,7 +65,7 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
-    public void An_archive_that_stays_behind_a_quiet_cluster_is_stuck()
+    public void An_archive_that_keeps_lagging_behind_an_idle_cluster_is_stuck()
     {
         int leader = _stage.World.LeaderOr(-1) + 1;
         _stage.Node(leader).Archive!.Writer.Progress.Tip = null;
@@ -75,7 +75,7 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
-    public void A_point_that_restores_to_another_state_is_found_even_without_a_digest()
+    public void A_point_that_restores_to_the_wrong_state_is_detected_even_without_a_digest()
     {
         ArchiveFile file = LastRun;
         var run = ArchiveRun.Read(Files, file);
@@ -88,7 +88,7 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
-    public void A_hole_needs_a_reason()
+    public void A_gap_in_the_archive_needs_a_reason()
     {
         ArchiveFile[] runs = [.. Files.Files.Where(file => file.Kind == ArchiveFileKind.Run)];
         (ArchiveHistory history, ArchivePoint end) = (runs[^1].History, runs[^1].Last);
@@ -101,7 +101,7 @@ public sealed class ArchiveCheckerTests
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 2)]
-    public void A_run_that_a_listing_lacks_costs_a_full_backup_only_if_it_was_written_before_the_listing(bool isWrittenMeanwhile, int backups)
+    public void A_run_missing_from_a_listing_triggers_a_full_backup_only_if_it_was_written_before_the_listing(bool isWrittenMeanwhile, int backups)
     {
         ArchiveFile[] runs = [.. Files.Files.Where(file => file.Kind == ArchiveFileKind.Run)];
         var tip = new ArchiveTip(LastRun.History, isWrittenMeanwhile ? ArchiveRun.Read(Files, runs[^2]).Previous : LastRun.Last);

@@ -34,7 +34,7 @@ public sealed class BranchTests
     [InlineData("lost", "kept", true)]
     [InlineData("lost", null, false)]
     [InlineData("kept", "kept", false)]
-    public void A_loss_takes_back_the_lost_write_from_then_on_and_no_other(string readBefore, string? readAfter, bool isLinearizable)
+    public void An_accepted_loss_undoes_only_the_lost_write_and_only_from_then_on(string readBefore, string? readAfter, bool isLinearizable)
     {
         foreach ((string value, LogPosition source) in ((string, LogPosition)[])[("kept", Kept), ("lost", Lost)])
         {
@@ -54,7 +54,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public void A_count_that_was_lost_may_be_given_again_and_one_that_was_kept_may_not()
+    public void A_lost_counter_value_may_be_returned_again_but_a_retained_one_may_not()
     {
         var books = new CounterChecker();
         books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 1, Kept);
@@ -66,7 +66,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public void A_read_of_the_old_branch_is_stale_when_the_new_one_has_answered()
+    public void A_read_from_the_old_branch_is_stale_once_the_new_branch_has_responded()
     {
         var reads = new ReadConsistencyChecker(nodeCount: 1);
         reads.JudgeFreshness("a read", acknowledged: Lost, New);
@@ -74,7 +74,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public void The_swarm_gives_up_nodes_that_come_back_and_are_abandoned()
+    public void Some_seeds_give_up_on_nodes_that_later_return_and_are_abandoned()
     {
         IEnumerable<RunPlan> plans =
             Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);

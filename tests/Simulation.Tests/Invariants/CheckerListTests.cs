@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed partial class CheckerListTests
 {
     [Fact]
-    public void Every_checker_and_every_judge_is_named_by_a_test_that_expects_a_failure()
+    public void Every_checker_is_named_by_a_test_that_expects_a_failure()
     {
         string[] checkers =
         [

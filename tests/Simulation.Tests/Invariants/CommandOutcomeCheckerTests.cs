@@ -24,7 +24,7 @@ public sealed class CommandOutcomeCheckerTests
     }
 
     [Fact]
-    public void An_answer_is_from_the_entry_that_is_the_command()
+    public void A_response_from_the_entry_that_contains_the_command_passes()
     {
         Commit(One);
         Commit(Other);
@@ -36,7 +36,7 @@ public sealed class CommandOutcomeCheckerTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(0)]
-    public void An_answer_from_another_entry_or_from_none_is_noticed(long index)
+    public void A_response_from_another_entry_or_from_no_entry_is_detected(long index)
     {
         Commit(One);
         Commit(Other);
@@ -44,7 +44,7 @@ public sealed class CommandOutcomeCheckerTests
     }
 
     [Fact]
-    public void What_was_told_to_have_failed_and_is_applied_is_noticed_whatever_comes_first()
+    public void A_command_that_is_both_reported_as_failed_and_applied_is_detected_in_either_order()
     {
         Commit(One);
         AssertNoticed(() => _books.OnFailed("client 0", One));
@@ -53,14 +53,14 @@ public sealed class CommandOutcomeCheckerTests
     }
 
     [Fact]
-    public void A_command_that_its_session_refuses_has_failed_although_it_is_committed()
+    public void A_command_that_its_session_rejects_counts_as_failed_although_it_is_committed()
     {
         _books.OnFailed("client 0", One);
         Commit(One, session: 77);
     }
 
     [Fact]
-    public void A_reply_that_is_not_the_models_is_noticed()
+    public void A_reply_that_differs_from_the_model_is_detected()
     {
         Commit(One);
         CommandOutcomeChecker.JudgeReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
@@ -68,7 +68,7 @@ public sealed class CommandOutcomeCheckerTests
     }
 
     [Fact]
-    public void A_store_with_the_right_value_and_another_version_is_noticed_however_it_is_read()
+    public void A_store_with_the_right_value_but_the_wrong_version_is_detected_however_it_is_read()
     {
         Commit(One);
         Commit(Other);
@@ -84,7 +84,7 @@ public sealed class CommandOutcomeCheckerTests
     }
 
     [Fact]
-    public void A_command_of_a_session_that_is_gone_may_have_been_applied_until_now_if_no_other_is_left()
+    public void A_command_of_an_unknown_session_may_have_been_applied_up_to_its_own_index_if_no_other_session_is_left()
     {
         Commit(One, session: 77);
         Assert.Equal(BitConverter.GetBytes(1L), _states.At(1).Outcome.Reply);

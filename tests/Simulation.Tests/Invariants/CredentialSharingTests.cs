@@ -31,7 +31,7 @@ public sealed class CredentialSharingTests
     }
 
     [Fact]
-    public void A_token_is_valid_at_every_node_for_its_lifetime_after_each_use_and_then_ends_for_good()
+    public void A_token_is_valid_at_every_node_for_its_lifetime_after_each_use_and_then_expires_permanently()
     {
         Stage stage = Secured();
         LoginProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
@@ -63,7 +63,7 @@ public sealed class CredentialSharingTests
     [Theory]
     [InlineData("witnesses 1", 3)]
     [InlineData("old-nodes 1, old-minor 2", 1)]
-    public void A_witness_and_a_program_of_an_older_release_are_told_nothing(string settings, int node)
+    public void Credentials_are_not_shared_with_a_witness_or_a_node_of_an_older_release(string settings, int node)
     {
         Stage stage = Secured(settings);
         LoginProof password = ProofOf(stage, LoginProof.NoEnd);
@@ -75,7 +75,7 @@ public sealed class CredentialSharingTests
     }
 
     [Fact]
-    public void Tokens_are_limited_and_leave_room_for_passwords()
+    public void Tokens_are_limited_and_leave_capacity_for_passwords()
     {
         Stage stage = Secured();
         LoginProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);

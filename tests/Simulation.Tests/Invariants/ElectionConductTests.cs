@@ -29,7 +29,7 @@ public sealed class ElectionConductTests
     }
 
     [Fact]
-    public void A_term_needs_a_cause()
+    public void A_new_term_needs_a_cause()
     {
         RoleState before = Follower with { Term = 0 };
         Campaigns().OnFrame(_stage.From(3, new StaleTerm(1)), before, Now);
@@ -47,7 +47,7 @@ public sealed class ElectionConductTests
     }
 
     [Fact]
-    public void A_vote_is_refused_only_for_a_reason_and_not_granted_against_a_leader()
+    public void A_vote_is_rejected_only_for_a_reason_and_is_not_granted_while_a_leader_is_active()
     {
         CampaignChecker campaigns = Campaigns();
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
@@ -73,7 +73,7 @@ public sealed class ElectionConductTests
     }
 
     [Fact]
-    public void A_leader_neither_outlasts_its_quorum_nor_hands_over_unasked()
+    public void A_leader_neither_outlasts_its_quorum_nor_transfers_leadership_without_a_request()
     {
         (LeadershipChecker checker, RoleState led) = Reign();
         checker.OnPass(led, Ms(400));

@@ -12,7 +12,7 @@ public sealed class EmptyMemberTests
     private const string Led = "until n1 leads; wait 200ms";
 
     [Fact]
-    public void A_leader_that_replaces_a_member_too_soon_or_without_the_setting_is_found()
+    public void A_leader_that_replaces_a_member_too_soon_or_without_the_setting_is_detected()
     {
         Red("RPL", "although the setting is off", () => Replace(new Stage(Wiped, "forming yes", Led), 3));
         Red("RPL", "after its disk was wiped", () => Replace(new Stage(Wiped, "forming yes, replace-empty 60s", Led), 3));
@@ -27,7 +27,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void An_empty_member_that_does_not_get_its_vote_back_is_found()
+    public void An_empty_member_that_does_not_regain_its_vote_is_detected()
     {
         Assert.Empty(Find(Wiped));
         Red("LIVE", "not replaced by itself", Find($"{Wiped}; drop n1>n3 AppendRequest"));

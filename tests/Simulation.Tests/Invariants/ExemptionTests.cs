@@ -15,7 +15,7 @@ public sealed class ExemptionTests
     private const string Loses = "losing what was not synced for 1ms";
 
     [Fact]
-    public void A_leader_may_lack_entries_only_after_an_accepted_loss_that_no_disk_makes_up_for_and_until_one_has_committed()
+    public void A_leader_may_lack_entries_only_after_an_accepted_loss_that_no_disk_covers_and_only_until_the_next_commit()
     {
         var stage = new Stage();
         (AcceptedLossExemption losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
@@ -40,7 +40,7 @@ public sealed class ExemptionTests
     [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Exemption.OnlyWitnessLeft))]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Exemption.NoSoundState))]
-    public void A_cluster_may_stand_still_only_when_too_few_nodes_have_what_it_takes(string settings, string faults, string excuse)
+    public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string excuse)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
         foreach (var node in stage.World.Nodes) node.LookAtDisk();
@@ -52,7 +52,7 @@ public sealed class ExemptionTests
     [Theory]
     [InlineData("corrupt n2", false)]
     [InlineData("corrupt n2; corrupt n3", true)]
-    public void A_right_node_may_stop_or_stay_undecided_only_against_a_majority_of_wrong_ones(string faults, bool isExcused)
+    public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExcused)
     {
         var stage = new Stage($"{faults}; {Write}");
         DivergedStateExemption wrong = stage.World.Excuses.WrongStates;
@@ -67,7 +67,7 @@ public sealed class ExemptionTests
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..124ms", 1, "")]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Exemption.SlowLink))]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 13, "")]
-    public void A_few_elections_at_peace_are_allowed_only_where_a_healthy_disk_or_link_may_take_a_timeout(string settings, long terms, string excuse)
+    public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(string settings, long terms, string excuse)
     {
         var book = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
         Assert.Equal((excuse.Length > 0, excuse), (book.ExcusesElections(terms), string.Join(' ', book.Taken)));
@@ -77,7 +77,7 @@ public sealed class ExemptionTests
     [InlineData("isolate n2; propose n1; wait 20ms", false)]
     [InlineData($"propose n1; wait 20ms; isolate n2; crash n2 {Loses}; wait 5ms", true)]
     [InlineData($"propose n1; wait 20ms; drop n1>n2 AppendRequest; crash n2 {Loses}; wait 1s", false)]
-    public void A_leader_may_count_a_node_without_an_entry_only_if_that_has_had_it_and_has_not_told_of_its_loss(string lines, bool isExcused)
+    public void A_leader_may_count_a_node_that_lacks_an_entry_only_if_the_node_had_it_and_has_not_reported_the_loss(string lines, bool isExcused)
     {
         var stage = new Stage(lines, "mem-first yes, flush-entries 1000, flush-interval 60s");
         var voter = new Member(Stage.N2, MembershipRole.Voter);
@@ -85,7 +85,7 @@ public sealed class ExemptionTests
     }
 
     [Fact]
-    public void Only_a_record_in_doubt_may_be_taken_for_damage()
+    public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
         ExemptionTracker book = new Stage().World.Excuses;
         Assert.Equal((false, true), (book.ExcusesClaim(~PastDamage.Doubt), book.ExcusesClaim(PastDamage.Doubt)));
@@ -97,7 +97,7 @@ public sealed class ExemptionTests
     [InlineData("estrange n2 x3 term 2", MembershipStage.Replaced, false, false)]
     [InlineData("estrange n2 x3 term 2", MembershipStage.PeerReplaced, true, false)]
     [InlineData("", MembershipStage.Replaced, true, false)]
-    public void Only_a_node_of_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExcused)
+    public void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExcused)
     {
         var told = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
         Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(told));

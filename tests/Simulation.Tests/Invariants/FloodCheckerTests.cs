@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class FloodCheckerTests
 {
     [Fact]
-    public void Entries_that_nobody_has_asked_for_fail_a_run_and_as_many_that_were_asked_for_do_not()
+    public void Unrequested_entries_fail_a_run_but_the_same_number_of_requested_entries_does_not()
     {
         var stage = new Stage("propose n1 x600; wait 500ms");
         Assert.InRange(stage.Raft(1).CommitIndex, 600, long.MaxValue);

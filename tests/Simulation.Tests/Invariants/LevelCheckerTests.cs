@@ -14,7 +14,7 @@ public sealed class LevelCheckerTests
     private static readonly FeatureLevel Second = FeatureLevel.Second;
 
     [Fact]
-    public void An_entry_is_of_the_level_in_effect()
+    public void An_entry_must_have_the_feature_level_in_effect()
     {
         Append(new Stage(), First);
         Red("LVL", "behind an entry of level 0.1", () => Append(new Stage(), Second));
@@ -30,7 +30,7 @@ public sealed class LevelCheckerTests
     }
 
     [Fact]
-    public void An_old_program_holds_no_newer_entry()
+    public void A_node_of_an_old_release_holds_no_entry_of_a_newer_level()
     {
         Stage stage = Upgraded();
         stage.World.Levels.JudgeEnd(N2, new LogPosition(1, 1), First);
@@ -38,7 +38,7 @@ public sealed class LevelCheckerTests
     }
 
     [Fact]
-    public void Snapshots_and_backups_say_their_level()
+    public void Snapshots_and_backups_must_record_their_feature_level()
     {
         Stage stage = Upgraded();
         Entry last = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
@@ -50,7 +50,7 @@ public sealed class LevelCheckerTests
     }
 
     [Fact]
-    public void Only_an_old_program_is_refused()
+    public void Only_an_old_release_may_be_rejected_as_outdated()
     {
         Stage stage = Upgraded();
         Red("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));

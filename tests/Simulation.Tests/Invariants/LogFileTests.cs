@@ -44,7 +44,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void The_copy_says_what_the_log_was_given()
+    public void The_vote_copy_must_match_what_was_written_to_the_log()
     {
         var checker = new VoteCopyChecker(N1, Copy, isRecovering: false, isInMemory: false);
         Write();
@@ -66,7 +66,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void All_that_a_batch_asks_for_is_written()
+    public void A_submitted_batch_must_be_written()
     {
         var work = new LogWork(_log, new LogWorkOptions(), TimeSpan.Zero);
         var checker = new GroupCommitChecker(N1, Plan, () => 0);
@@ -77,7 +77,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_start_reports_what_there_is()
+    public void The_startup_report_must_match_the_disk()
     {
         Write();
         var judge = new StartupReportChecker(N1, Truth, PastDamage.None, PastDamage.None);

@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class LogTests
 {
     [Fact]
-    public void A_term_has_one_leader_and_a_position_one_entry()
+    public void A_term_has_one_leader_and_a_position_has_one_entry()
     {
         var stage = new Stage("drop n1>n3 AppendRequest; propose n1; wait 9ms");
         SafetyChecker checker = stage.World.Checker;
@@ -33,7 +33,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public void What_is_committed_is_on_a_quorum_and_only_that_is_in_a_snapshot()
+    public void Committed_entries_are_on_a_quorum_and_a_snapshot_contains_only_committed_entries()
     {
         var stage = new Stage("drop n1>n2 n1>n3; propose n1; wait 9ms");
         SafetyChecker checker = stage.World.Checker;
@@ -46,7 +46,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public void A_start_gives_back_what_was_durable_and_nothing_that_was_not_submitted()
+    public void Startup_recovers_everything_that_was_durable_and_nothing_that_was_not_submitted()
     {
         var stage = new Stage("propose n1; wait 9ms; disk n2 hangs; propose n1; wait 9ms");
         void Start(NodeRecovery found) => stage[2].Durable.Copy().OnRecovered(N2, found);
@@ -60,7 +60,7 @@ public sealed class LogTests
     [Theory]
     [InlineData(RecoveryReason.UnsyncedLost, "has not lost power")]
     [InlineData(RecoveryReason.Damaged, "has lost nothing")]
-    public void A_start_claims_only_a_loss_that_it_has_had(RecoveryReason claimed, string reason)
+    public void Startup_may_report_only_a_loss_that_really_happened(RecoveryReason claimed, string reason)
     {
         var stage = new Stage();
         NodeRecovery found = Found(stage, 1);
@@ -71,7 +71,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public void A_recovery_ends_with_what_was_lost_and_a_minority_accepts_no_loss()
+    public void A_recovery_ends_only_when_the_lost_entries_are_back_and_a_minority_accepts_no_loss()
     {
         var stage = new Stage("propose n1; wait 9ms; isolate n2; crash n2 losing what was not synced for 1ms; wait 9ms", "mem-first yes");
         void Tell(RecoveryStage told, RaftLog log) =>

@@ -49,7 +49,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void A_sound_member_is_not_removed_and_a_wiped_one_not_called_replaced()
+    public void A_healthy_member_is_not_removed_and_a_wiped_one_is_not_reported_as_replaced_too_early()
     {
         var stage = new Stage("wipe n3");
         ReplacementChecker checker = stage.World.Replacements;
@@ -62,7 +62,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void An_order_is_carried_out_only_while_it_lasts_and_is_done_only_when_it_is_so()
+    public void An_admin_request_is_executed_only_while_it_is_pending_and_is_reported_done_only_when_it_is()
     {
         var stage = new Stage("drop n2>n1 OrderRequest");
         AdminRequestChecker checker = stage.World.Orders;
@@ -75,7 +75,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void A_deposed_leader_may_append_an_order_that_is_over_because_its_entry_cannot_be_committed()
+    public void A_deposed_leader_may_append_an_admin_request_that_has_ended_because_its_entry_cannot_be_committed()
     {
         var stage = new Stage("isolate n1; wait 70ms; elect n2; wait 50ms");
         var proposed = new ChangeProposed(

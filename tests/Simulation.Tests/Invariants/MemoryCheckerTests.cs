@@ -17,7 +17,7 @@ public sealed class MemoryCheckerTests
     }
 
     [Fact]
-    public void A_full_store_refuses_only_what_adds_to_it()
+    public void A_full_store_rejects_only_commands_that_add_to_it()
     {
         MemoryChecker.OnRejected(new StoreCommand.Grant(0, 1000).Encode().Span);
         Red("HEAP", "adds nothing", () => MemoryChecker.OnRejected(new StoreCommand.Renew([7]).Encode().Span));

@@ -12,7 +12,7 @@ public sealed class PageCheckerTests
     private const string Paged = "wait 50ms; upgrade n1; c0 put x 1 length 200; until c0 ok; snapshot n1; wait 100ms";
 
     [Fact]
-    public void A_page_is_there_for_its_readers_and_is_not_read_on_the_loop()
+    public void A_page_exists_while_readers_need_it_and_is_not_read_on_the_loop()
     {
         var node = new Stage(Paged, "pages 128")[1];
         SimulatedPages pages = node.Pages!;
@@ -35,7 +35,7 @@ public sealed class PageCheckerTests
     }
 
     [Fact]
-    public void No_page_is_left_that_nothing_names()
+    public void An_unreferenced_page_is_reported_as_a_leftover()
     {
         var node = new Stage(Paged, "pages 128")[1];
         Assert.Empty(node.Pages!.FindLeftovers(isLeader: true, images: 0));

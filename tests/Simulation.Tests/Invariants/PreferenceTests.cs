@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class PreferenceTests
 {
     [Fact]
-    public void A_transfer_to_a_node_that_is_not_preferred_or_not_healthy_or_that_comes_too_soon_is_found()
+    public void A_transfer_to_a_node_that_is_not_preferred_or_not_healthy_or_that_comes_too_soon_is_detected()
     {
         var stage = new Stage();
         var checker = new PreferenceChecker(stage.Node(1), new NodeOptions { Raft = stage.Options, PreferredLeaders = [N2, new NodeId(9)] });

@@ -38,7 +38,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void Nothing_exceeds_its_option()
+    public void A_node_that_exceeds_a_configured_limit_is_detected()
     {
         var stage = new Stage("isolate n1; propose n1 x3");
         stage.World.Limits.Look(stage.Node(1));
@@ -49,7 +49,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void Passes_are_for_something_and_few_at_rest()
+    public void Passes_without_work_and_heavy_traffic_in_an_idle_cluster_are_detected()
     {
         var stage = new Stage();
         var checker = new PassChecker(stage.Plan);
@@ -83,7 +83,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_witness_gets_no_data_and_a_server_all()
+    public void A_witness_gets_no_data_and_a_server_gets_all_of_it()
     {
         var stage = new Stage(settings: "witnesses 1");
         var checker = new WitnessChecker(stage.World.Checker);
@@ -98,7 +98,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_damaged_snapshot_is_not_sent_again_and_again_nor_taken_away()
+    public void A_corrupted_snapshot_is_neither_sent_repeatedly_nor_removed_when_it_is_the_only_one()
     {
         const string File = "snapshot-0000000000000001-0000000000000001.snap";
         var checker = new CorruptedSnapshotChecker();
@@ -111,7 +111,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_drop_overtakes_no_entry_that_it_covers()
+    public void A_log_prefix_is_not_dropped_before_the_entries_in_it_are_written()
     {
         var checker = new WriteOrderChecker(N1, () => 2);
         checker.OnSubmitted(BatchOf(EntryAt(1, 5)));
@@ -123,7 +123,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_quorum_of_a_joint_configuration_is_one_of_each_half()
+    public void A_quorum_of_a_joint_configuration_needs_a_majority_of_each_half()
     {
         var joint = new Membership([new Member(N1, MembershipRole.Leaving), new Member(N2, MembershipRole.Voter), new Member(N3, MembershipRole.Joining)]);
         Assert.True(Majorities.Agree(joint, _ => true));

@@ -23,7 +23,7 @@ public sealed class QuotaCheckerTests
     }
 
     [Fact]
-    public void A_quota_refuses_only_what_does_not_fit()
+    public void A_quota_rejects_only_commands_that_do_not_fit()
     {
         var refusal = new Rejection(CommandStatus.StorageFull, RejectionCause.KeysQuota) { Subject = "s/", Amount = 1, Limit = 1 };
         QuotaChecker.OnRejected(refusal, Command(Txn.Put("s/b", "")), [Full]);
@@ -34,7 +34,7 @@ public sealed class QuotaCheckerTests
     }
 
     [Fact]
-    public void A_store_has_the_quotas_the_use_and_the_owners_of_the_model()
+    public void The_quotas_usage_and_owners_of_a_store_must_match_the_model()
     {
         Red("QUOTA", "1 keys of Prefix", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, Full));
         Red("QUOTA", "'user' owns 1", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));

@@ -31,7 +31,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_shares_only_a_request_that_left_after_it_and_only_the_asked_node_answers()
+    public void A_read_shares_only_a_request_sent_after_it_and_only_the_response_of_the_asked_node_counts()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         checker.OnRead(token: 1, mayUseLease: false);
@@ -46,7 +46,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_at_the_leader_shares_only_a_round_that_left_after_it()
+    public void A_read_at_the_leader_shares_only_a_round_that_was_sent_after_it()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(1);
         checker.OnRead(token: 1, mayUseLease: false);
@@ -91,7 +91,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_follower_endorses_only_a_leader_that_reads_it_and_only_in_its_own_term()
+    public void A_follower_endorses_only_a_leader_that_supports_endorsements_and_only_in_its_own_term()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         void Endorse(long term) => checker.OnSent(N1, Frame(new ReadIndexRequest(9, ReadConsistency.Linearizable) { Endorsement = new(term, _stage[2].Identity) }));
@@ -102,7 +102,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_lease_read_covers_its_own_term_and_leaves_a_later_one_to_the_checkers_of_leases()
+    public void A_lease_read_must_cover_the_commits_of_its_own_term_while_later_terms_are_left_to_the_lease_checkers()
     {
         void Serve(long term)
         {

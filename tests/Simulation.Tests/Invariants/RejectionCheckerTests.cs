@@ -29,7 +29,7 @@ public sealed class RejectionCheckerTests
     }
 
     [Fact]
-    public void A_rejection_after_the_commit_is_found()
+    public void A_rejection_after_the_commit_is_detected()
     {
         Attempt(1);
         _checker.OnAppended(Command);

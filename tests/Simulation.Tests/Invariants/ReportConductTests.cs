@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class ReportConductTests
 {
     [Fact]
-    public void Each_change_is_told_once_and_nothing_else()
+    public void Each_change_is_reported_once_and_nothing_else_is_reported()
     {
         var stage = new Stage();
         var checker = new ReportChecker(stage.Node(2));
@@ -42,7 +42,7 @@ public sealed class ReportConductTests
     }
 
     [Fact]
-    public void A_node_whose_term_changes_by_neither_frame_nor_pass_is_found_out()
+    public void A_term_that_changes_outside_a_frame_or_a_pass_is_detected()
     {
         var stage = new Stage();
         var checker = new NodeBehaviorChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);

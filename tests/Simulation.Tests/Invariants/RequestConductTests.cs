@@ -26,7 +26,7 @@ public sealed class RequestConductTests
     }
 
     [Fact]
-    public void A_request_is_answered_within_a_bound()
+    public void A_request_gets_a_response_within_a_time_bound()
     {
         var checker = new DeadlineChecker(_stage.Node(2), _stage.Plan.Node, _stage.ReadIndexes(2));
         void Wait(TimeSpan from, TimeSpan until)
@@ -43,7 +43,7 @@ public sealed class RequestConductTests
     }
 
     [Fact]
-    public void A_majority_is_lost_only_by_its_recent_answers()
+    public void A_node_concludes_that_a_majority_has_lost_data_only_from_recent_responses()
     {
         var checker = new RecoveryNoticeChecker(_stage.Raft(2));
         var question = new RecoveryNotice(1, RecoveryStep.Report, 7, default, RecoveryReason.Damaged, KnowsLeader: false, MayLead: true);
@@ -74,7 +74,7 @@ public sealed class RequestConductTests
     }
 
     [Fact]
-    public void The_time_of_entries_goes_by_the_clock_of_their_leader()
+    public void The_timestamps_of_entries_follow_the_clock_of_their_leader()
     {
         var checker = new StampChecker(_stage.Raft(1));
         checker.OnAppended(Ms(10), Ms(100));
@@ -83,7 +83,7 @@ public sealed class RequestConductTests
     }
 
     [Fact]
-    public void A_piece_that_is_written_is_well_formed()
+    public void A_written_snapshot_piece_must_be_well_formed()
     {
         void Judge(long version)
         {

@@ -39,7 +39,7 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
-    public void A_loss_of_power_leaves_the_snapshot_on_which_the_log_rests()
+    public void A_power_loss_must_leave_the_snapshot_on_which_the_log_depends()
     {
         var node = new Stage(SavedTwice, "pages 128")[1];
         string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
@@ -50,7 +50,7 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
-    public void The_log_cannot_rest_on_a_superseded_snapshot_whose_deletion_was_lost()
+    public void The_log_cannot_depend_on_a_superseded_snapshot_whose_deletion_was_lost()
     {
         var node = new Stage(SavedTwice, "pages 128")[1];
         string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
@@ -96,7 +96,7 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
-    public void An_older_checkpoint_that_costs_little_stays()
+    public void An_older_checkpoint_that_is_cheap_to_keep_must_be_kept()
     {
         var node = new Stage(SavedTwice, "pages 128")[1];
         node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
@@ -145,7 +145,7 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
-    public void Deleted_data_that_keeps_its_pages_is_found()
+    public void Deleted_data_that_still_occupies_pages_is_detected()
     {
         // With larger pages, a node keeps more dead bytes than the checker, which assumes small pages, allows.
         static string Find(Stage stage) => DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
@@ -155,7 +155,7 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
-    public void A_backlog_that_no_peer_needs_is_found()
+    public void A_backlog_that_no_peer_needs_is_detected()
     {
         var stage = new Stage(Saved, "pages 128");
         Assert.Empty(DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));

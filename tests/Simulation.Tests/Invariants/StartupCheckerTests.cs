@@ -46,7 +46,7 @@ public sealed class StartupCheckerTests : IDisposable
     [InlineData(0, false)]
     [InlineData(1, false)]
     [InlineData(2, true)]
-    public void Only_more_than_one_bit_is_a_loss(int bits, bool isLoss)
+    public void A_record_counts_as_lost_only_if_more_than_one_bit_is_flipped(int bits, bool isLoss)
     {
         Flip(Third, bits);
         Assert.Equal(Owed, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
@@ -54,7 +54,7 @@ public sealed class StartupCheckerTests : IDisposable
     }
 
     [Fact]
-    public void Damage_excuses_its_own_record_and_no_other_and_does_not_stay()
+    public void Corruption_justifies_losing_only_its_own_record_and_must_be_repaired_or_marked()
     {
         Flip(Third, 2);
         (StartupChecker judge, DiskTruth before, NodeRecovery found) = (Judge, Truth, Start());
@@ -65,7 +65,7 @@ public sealed class StartupCheckerTests : IDisposable
     }
 
     [Fact]
-    public void A_start_is_refused_only_without_both_the_log_and_its_copy()
+    public void Startup_may_fail_only_if_both_the_log_and_the_vote_copy_are_corrupted()
     {
         Flip(Third, 2);
         Noticed("does not start", () => Judge.OnRejected(""));
@@ -74,7 +74,7 @@ public sealed class StartupCheckerTests : IDisposable
     }
 
     [Fact]
-    public void A_start_is_refused_if_and_only_if_both_copies_of_its_identity_are_hit()
+    public void Startup_fails_if_and_only_if_both_copies_of_the_identity_are_corrupted()
     {
         using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
         _disk.FlipBit("identity", 0, 0);
@@ -86,7 +86,7 @@ public sealed class StartupCheckerTests : IDisposable
     }
 
     [Fact]
-    public void The_shadow_misses_an_entry_and_a_vote()
+    public void The_shadow_detects_a_lost_entry_and_a_lost_vote()
     {
         NodeRecovery found = Start();
         var shadow = new DurableShadow(_ => []);
@@ -98,7 +98,7 @@ public sealed class StartupCheckerTests : IDisposable
     [Theory]
     [InlineData(RecoveryReason.Damaged)]
     [InlineData(RecoveryReason.UnsyncedLost)]
-    public void A_loss_that_nothing_explains_is_noticed(RecoveryReason claim)
+    public void A_reported_loss_that_nothing_explains_is_detected(RecoveryReason claim)
     {
         NodeRecovery found = Start();
         found = found with { Storage = found.Storage with { Recovery = claim } };
@@ -112,7 +112,7 @@ public sealed class StartupCheckerTests : IDisposable
     [InlineData(600, 1, true)]
     [InlineData(600, 3, false)]
     [InlineData(8, 1, false)]
-    public void An_end_is_in_doubt_if_a_record_of_several_sectors_in_a_recycled_segment_is_one_bit_from_whole(int bytes, byte bits, bool isInDoubt)
+    public void The_end_of_the_log_is_ambiguous_if_a_multi_sector_record_in_a_recycled_segment_is_one_bit_from_valid(int bytes, byte bits, bool isInDoubt)
     {
         using (var log = new WriteAheadLog(_disk, Options))
         {

@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class StateTests
 {
     [Fact]
-    public void Only_a_node_whose_state_is_wrong_doubts_or_stops_and_it_does_not_go_on()
+    public void A_digest_mismatch_or_a_stop_requires_a_diverged_state_and_a_diverged_node_must_not_continue()
     {
         var sound = new Stage();
         DivergenceChecker checker = sound.World.Divergence;

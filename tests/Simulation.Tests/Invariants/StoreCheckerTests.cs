@@ -26,7 +26,7 @@ public sealed class StoreCheckerTests
     private TimeSpan Now => _stage.World.Queue.Now;
 
     [Fact]
-    public void A_read_of_the_past_shows_that_revision_and_is_compacted_only_if_that_is_true()
+    public void A_read_at_a_past_revision_returns_that_revision_and_reports_a_compaction_only_if_there_was_one()
     {
         static StoreQuery At(long revision) => new StoreQuery.Ranges([new RangeQuery("x", new() { Revision = revision })]);
         var checker = new QueryChecker(States, "a reader");
@@ -55,7 +55,7 @@ public sealed class StoreCheckerTests
     }
 
     [Fact]
-    public void A_lease_lives_for_its_time_from_when_its_renewal_was_sent()
+    public void A_lease_lasts_for_its_TTL_from_when_its_renewal_was_sent()
     {
         var checker = new KeyLeaseChecker(_stage.World);
         checker.OnRenewed(Lease, sentAt: Now - Ms(100));
@@ -78,7 +78,7 @@ public sealed class StoreCheckerTests
     }
 
     [Fact]
-    public void No_two_holders_believe_in_the_lock_and_none_after_its_key_is_gone()
+    public void No_two_clients_believe_that_they_hold_the_lock_and_none_does_after_its_key_is_gone()
     {
         var checker = new HolderChecker(_stage.World);
         checker.OnLockAcquired("one", "x", Ms(100), fencing: 5);
@@ -91,14 +91,14 @@ public sealed class StoreCheckerTests
     }
 
     [Fact]
-    public void The_limits_pass_what_the_store_accepts()
+    public void The_request_limits_must_allow_every_command_that_the_store_accepts()
     {
         RequestLimitsChecker.OnAccepted("one", new StoreCommand.Revoke(7));
         Red("TXN", "limits refuse", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
     }
 
     [Fact]
-    public void History_returns_within_its_bounds()
+    public void History_must_shrink_back_within_its_bounds()
     {
         Assert.Empty(StoreMaintenanceChecker.FindUntended(_stage.World, _stage.Plan, Ms(100)));
 

@@ -14,7 +14,7 @@ public sealed class TimeCheckerTests
     private const long HourMs = 3_600_000;
 
     [Fact]
-    public void No_more_time_elapses_than_truly_has()
+    public void Cluster_time_must_not_run_ahead_of_real_time()
     {
         Append(Formed(), EntryKind.Command);
         Red("TIME", "ahead of the time", () => Append(Formed(), EntryKind.Command, ahead: Ms(10)));
@@ -34,7 +34,7 @@ public sealed class TimeCheckerTests
     [InlineData("nodes 3", "only one clock is wrong")]
     [InlineData("nodes 2", "only one clock is wrong")]
     [InlineData("nodes 1", "off its own clock")]
-    public void The_date_is_that_of_the_clocks(string settings, string reason)
+    public void The_date_of_an_entry_must_match_the_clocks(string settings, string reason)
     {
         Append(Formed(settings), EntryKind.Noop);
         Red("TIME", reason, () => Append(Formed(settings), EntryKind.Noop, dateErrorMs: -HourMs));

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class TimelineCheckerTests
 {
     [Fact]
-    public void A_timeline_that_gives_another_revision_than_the_store_had_is_found_out()
+    public void A_timeline_whose_revision_differs_from_the_store_is_detected()
     {
         var times = new TimelineRecorder();
         TimelineChecker agreeing = new(), differing = new();

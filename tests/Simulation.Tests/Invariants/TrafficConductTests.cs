@@ -27,7 +27,7 @@ public sealed class TrafficConductTests
     private TimeSpan Now => _stage[1].Now;
 
     [Fact]
-    public void What_a_peer_has_acknowledged_is_not_sent_again()
+    public void Entries_that_a_peer_has_acknowledged_are_not_sent_again()
     {
         void Send() => _traffic.OnSent(N2, Frame(new AppendRequest(1, LogPosition.Origin, 5, 0, EntryCount: 1), new Attachment([EntryAt(1, 1)])), Now);
         Send();
@@ -38,7 +38,7 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
-    public void A_leader_lets_no_election_timeout_of_a_peer_run_out()
+    public void A_leader_sends_each_peer_a_heartbeat_before_its_election_timeout_expires()
     {
         _traffic.OnPass(Now);
         _traffic.OnPass(Now + Ms(50));
@@ -47,7 +47,7 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
-    public void A_receiver_starts_over_only_where_the_snapshot_may_be_wrong()
+    public void A_receiver_restarts_a_transfer_only_if_the_snapshot_may_be_wrong()
     {
         static void StartOver(bool mayBeWrong)
         {
@@ -61,7 +61,7 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
-    public void A_receiver_that_is_started_again_goes_on_behind_its_whole_chunks()
+    public void A_restarted_receiver_resumes_after_its_last_complete_chunk()
     {
         var stage = new Stage(
             "crash n3; propose n1 x9; wait 1s; snapshot n1; wait 50ms; restart n3; until n3>n1 sent SnapshotProgress >= 5",
@@ -73,7 +73,7 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
-    public void A_node_writes_one_snapshot_at_a_time_and_rests_after_a_failure()
+    public void A_node_writes_one_snapshot_at_a_time_and_waits_after_a_failure()
     {
         var checker = new SavingChecker(N1, new SnapshotPolicy { RetryInterval = Ms(100) });
         checker.OnSave(isOwn: true, Now);
@@ -84,7 +84,7 @@ public sealed class TrafficConductTests
     }
 
     [Fact]
-    public void A_peer_is_answered_in_time_once_the_disk_is_idle()
+    public void A_node_responds_to_a_peer_in_time_once_the_disk_is_idle()
     {
         var disk = new DiskWait();
         var checker = new ReplyChecker(_stage.Raft(2), _stage.Options, disk);

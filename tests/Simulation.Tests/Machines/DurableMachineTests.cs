@@ -121,7 +121,7 @@ public sealed class DurableMachineTests
     [InlineData(true, NotAtRest, nameof(Exemption.DurableStateLost))]
     [InlineData(true, NoProgress, "")]
     [InlineData(true, "LIVE a lease that no client renews does not end", "")]
-    public void Lost_files_excuse_only_the_outage_of_their_state_machine(bool isLost, string failure, string excuse)
+    public void Lost_files_exempt_only_the_outage_of_their_state_machine(bool isLost, string failure, string excuse)
     {
         var stage = new Stage($"{Checkpointed}; crash n1", $"nodes 1; {Settings}");
         MachineDisk disk = stage[1].Durability!.Disk;

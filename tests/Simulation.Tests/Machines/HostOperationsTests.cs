@@ -18,14 +18,14 @@ public sealed class HostOperationsTests
     }
 
     [Fact]
-    public void An_operation_that_is_abandoned_before_its_deadline_is_found()
+    public void An_operation_that_is_abandoned_before_its_deadline_is_detected()
     {
         _operations.Submit(_operation);
         Red("ANS", "before its deadline", () => _operations.OnResult(token: 0, OperationOutcome.NoLeader, []));
     }
 
     [Fact]
-    public void A_canceled_operation_that_outlasts_the_pass_is_found()
+    public void A_canceled_operation_that_outlasts_the_pass_is_detected()
     {
         _operations.Submit(_operation with { CancelAfter = TimeSpan.Zero });
         Assert.True(_operations.CancelDue());

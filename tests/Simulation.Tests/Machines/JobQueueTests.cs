@@ -12,11 +12,11 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class JobQueueTests(ITestOutputHelper output)
 {
     [Fact]
-    public void The_queue_keeps_the_promises_of_a_state_machine() =>
+    public void The_queue_passes_the_state_machine_conformance_suite() =>
         Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new QueueFixture()));
 
     [Fact]
-    public void No_job_is_lent_twice_at_once_whatever_fails()
+    public void No_job_is_lent_to_two_workers_at_the_same_time_under_any_faults()
     {
         var simulation = MachineSimulation.Of(() => new JobQueue(), Workload, Model);
         simulation.Sweep(seeds: 8);
@@ -43,7 +43,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_wrong_answer_that_all_nodes_agree_on_is_found_by_the_model()
+    public void A_wrong_result_that_all_nodes_agree_on_is_detected_by_the_model()
     {
         var simulation = MachineSimulation.Of(() => new HastyQueue(), Workload, Model);
         simulation.ShrinkEffort = 0;

@@ -55,7 +55,7 @@ public sealed class MachineFormsTests
     }
 
     [Fact]
-    public void States_that_differ_only_in_the_piece_that_ends_the_capture_are_told_apart()
+    public void States_that_differ_only_in_the_piece_that_ends_the_capture_have_different_digests()
     {
         var forms = new MachineForms { PieceBytes = 64, EndsWithLastPiece = true, OmitsDigest = true };
         var changed = new Ledger(forms);

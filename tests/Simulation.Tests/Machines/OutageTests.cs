@@ -19,7 +19,7 @@ public sealed class OutageTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void An_outage_takes_bounded_memory_and_ends_by_itself_and_its_scenario_is_the_same_run(ulong seed)
+    public void An_outage_uses_bounded_memory_and_ends_without_intervention_and_its_scenario_replays_the_same_run(ulong seed)
     {
         RunPlan plain = PlainPlan.Create();
         WorkloadPlan load = plain.Workload.With(ClientFunction.Add, plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 300, ThinkTimeMax = Ms(50) };
@@ -33,7 +33,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public void Events_beyond_the_bounds_and_a_parcel_out_of_its_turn_are_noticed()
+    public void Events_beyond_the_bounds_and_a_parcel_out_of_order_are_detected()
     {
         var checker = new BacklogChecker();
         checker.Judge(6 * RelayService.EventBytesMax, [new(Sent: 1, Taken: 1, Stray: 0)]);
@@ -42,7 +42,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public void A_backlog_that_stays_is_noticed()
+    public void A_backlog_that_does_not_drain_is_detected()
     {
         // With this seed, both handlers need the external system.
         RunPlan plan = PlainPlan.Create() with { Seed = 2, Machine = RelayService.Pair, IsForming = true };

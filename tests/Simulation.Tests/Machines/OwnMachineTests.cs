@@ -42,7 +42,7 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void A_command_is_told_the_time_of_its_entry()
+    public void A_command_is_applied_with_the_time_of_its_entry()
     {
         _books.OnApplying(StepOf(_context));
         _books.JudgeContexts();
@@ -53,14 +53,14 @@ public sealed class OwnMachineTests
 
     /// <summary>The <see cref="ReferenceReplica"/> runs the model.</summary>
     [Fact]
-    public void What_the_model_throws_is_a_violation()
+    public void An_exception_from_the_model_is_a_violation()
     {
         var books = new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
         Red("MODEL check failed at log entry 1 (command a,", "not so", () => books.OnApplying(StepOf(_context)));
     }
 
     [Fact]
-    public void An_event_is_told_in_order_and_after_its_entry_is_published()
+    public void An_event_is_delivered_in_order_and_after_its_entry_is_published()
     {
         (WatchedMachine machine, WatchedReplica replica) = Watch(_books);
         var emitted = new StateMachineEvent(1, Command);
@@ -73,7 +73,7 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void A_node_tells_the_events_of_the_reference()
+    public void A_node_delivers_the_same_events_as_the_reference()
     {
         var checker = new EventChecker(N1);
         checker.Expect([new StateMachineEvent(1, Command)]);
@@ -83,7 +83,7 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void The_observer_hears_of_no_failure_that_the_reply_does_not_have()
+    public void The_observer_is_not_notified_of_a_failure_that_the_reply_does_not_contain()
     {
         (WatchedMachine machine, WatchedReplica replica) = Watch(new StateMachineChecker(Warehouse.Own, _stage.World.Branches));
         byte[] command = ((Warehouse)Warehouse.Own.Create()).Encode(new Warehouse.Movement(Item: 1, Change: 2));
@@ -92,7 +92,7 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void Replicas_that_serve_have_one_state()
+    public void Serving_replicas_have_the_same_state()
     {
         var stage = new Stage("upgrade n1; wait 200ms; c0 add count0 proposing a; wait 9s", "own-machine releases");
         MachineOperator.CompareReplicas(stage.World);
@@ -103,7 +103,7 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void A_command_is_encoded_whole_and_without_its_defaults()
+    public void A_command_is_encoded_completely_and_without_its_default_values()
     {
         var movement = new Warehouse.Movement(Item: 1, Change: 2);
         var warehouse = (Warehouse)Warehouse.Own.Create();

@@ -57,7 +57,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData("before", -1)]
     [InlineData("at", 0)]
     [InlineData("after", 1)]
-    public void A_command_is_aimed_at_the_deadline_that_it_is_about(string aim, int offsetMs)
+    public void A_command_is_timed_relative_to_the_deadline_that_it_concerns(string aim, int offsetMs)
     {
         TimeSpan? offset = null;
         MachineSimulation.OfService(() => new Shop(), Shop.Workload, () => step => offset = step.Command is Pay ? step.Context.Time - step.State[8].Until : offset)
@@ -76,14 +76,14 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_call_without_an_answer_is_explained()
+    public void A_call_without_an_Answer_function_fails_with_an_explanation()
     {
         var simulation = MachineSimulation.OfService(() => new Shop(), Shop.Workload);
         Assert.Contains("Answer<Charge, Receipt>(", Assert.Throws<InvalidOperationException>(() => simulation.Sweep(seeds: 1)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void What_an_answer_throws_by_mistake_is_the_inner_exception()
+    public void An_unexpected_exception_from_an_Answer_function_is_the_inner_exception()
     {
         // The ExternalSystem treats only a CallFailedException as an outcome.
         MachineSimulation simulation = Of(Flaw.None).Answer<Charge, Receipt>((_, _) => throw new FormatException("no card"));

@@ -30,7 +30,7 @@ public sealed class ProposalCheckerTests
     }
 
     [Fact]
-    public void A_command_that_is_applied_twice_is_found_even_if_it_is_sent_again_later()
+    public void A_command_that_is_applied_twice_is_detected_even_if_it_is_sent_again_later()
     {
         _checker.OnSending(Command);
         _checker.OnApplied(_first, Command, Reply);
@@ -42,7 +42,7 @@ public sealed class ProposalCheckerTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 99)]
-    public void A_command_that_is_applied_after_its_rejection_or_outside_its_fence_is_found(bool isRejected, long fence)
+    public void A_command_that_is_applied_after_its_rejection_or_outside_its_fence_is_detected(bool isRejected, long fence)
     {
         Proposal proposal = _checker.OnSending(Command);
         (proposal.IsRejected, proposal.Fence) = (isRejected, fence);
@@ -51,7 +51,7 @@ public sealed class ProposalCheckerTests
     }
 
     [Fact]
-    public void The_reply_to_an_earlier_command_with_the_same_bytes_is_found()
+    public void Returning_the_reply_to_an_earlier_command_with_the_same_bytes_is_detected()
     {
         _checker.OnApplied(_first, Command, Reply);
         Proposal proposal = _checker.OnSending(Command);

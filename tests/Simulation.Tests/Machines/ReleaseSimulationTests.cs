@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class ReleaseSimulationTests
 {
     [Fact]
-    public void The_release_of_the_manual_is_safe_under_faults_and_gets_through()
+    public void The_release_from_the_manual_is_safe_under_faults_and_its_version_takes_effect()
     {
         int versionSeen = 0;
         MachineSimulation.Of(() => new Till(), Draw, () => step => versionSeen = Math.Max(versionSeen, step.Context.Version), mayThrow: true)
@@ -16,7 +16,7 @@ public sealed class ReleaseSimulationTests
     }
 
     [Fact]
-    public void A_mend_that_forgets_the_old_way_is_found()
+    public void A_fix_that_drops_the_old_behavior_is_detected()
     {
         MachineSimulation release = MachineSimulation.Of(() => new Till(keepsOldWay: false), Draw, mayThrow: true).UpdatedFrom(() => new FirstTill());
         release.ShrinkEffort = 0;

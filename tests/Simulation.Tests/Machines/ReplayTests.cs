@@ -22,7 +22,7 @@ public sealed class ReplayTests
         """);
 
     [Fact]
-    public void A_replay_names_the_line_that_does_not_hold()
+    public void A_failed_replay_names_the_line_whose_expectation_is_not_met()
     {
         var failed = Assert.Throws<SimulationFailedException>(() => _simulation.Replay("own-machine application\nelect n1\nexpect n2 leads"));
         Assert.Contains("scenario:3", failed.Message, StringComparison.Ordinal);

@@ -71,7 +71,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void A_call_gets_one_result_which_the_outside_world_has_given_for_it_or_which_is_unknown_after_its_deadline()
+    public void A_call_gets_one_result_which_comes_from_the_external_system_or_is_unknown_after_its_deadline()
     {
         var question = new Question(new Matter("c", Token: 1));
         var outside = new ExternalSystem(Plain);
@@ -103,7 +103,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void What_has_thrown_is_kept_and_is_resolved_once()
+    public void A_command_that_threw_is_kept_and_is_resolved_once()
     {
         var checker = new FailureChecker();
         var thrown = new KeptCommand("a", nameof(Alarm), []);
@@ -148,7 +148,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void A_key_names_one_event()
+    public void A_key_identifies_one_event()
     {
         var checker = new EventKeyChecker();
         checker.OnEmitted(_history.All[0], Context);
@@ -170,7 +170,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void A_reader_has_no_gap_and_no_repeat_or_is_told()
+    public void A_reader_sees_no_gap_and_no_duplicate_unless_the_page_reports_it()
     {
         var reader = new SimulatedEventReader();
         reader.OnPage(PageOf(1), _history);
@@ -187,7 +187,7 @@ public sealed class ServiceCheckerTests
     [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
     [InlineData("""Ask:{"Matter":{"Key":"c","Token":1},"HasDeadline":false}""", "a call does not end")]
     [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
-    public void A_calm_cluster_fires_its_timers_and_serves_its_handlers(string call, string reason)
+    public void A_cluster_without_faults_must_fire_its_timers_end_its_calls_and_serve_its_handlers(string call, string reason)
     {
         var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain }, new RunScript());
         world.Begin();
@@ -201,7 +201,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void A_leader_keeps_its_outcomes_uses_free_slots_and_passes_no_call_over_twice()
+    public void A_leader_keeps_its_outcomes_uses_free_slots_and_skips_no_call_twice()
     {
         PendingCall[] calls = [.. Enumerable.Range(0, 3).Select(i => new PendingCall(new CallId($"c{i}", i, 0), default, nameof(Question), []))];
         PendingCalls pending = calls.Aggregate(PendingCalls.Empty, (all, call) => all.With(call));
@@ -224,7 +224,7 @@ public sealed class ServiceCheckerTests
     [Theory]
     [InlineData(5, 1_000)]
     [InlineData(4, 2_000)]
-    public void An_attempt_after_the_deadline_is_noticed_and_only_an_inherited_call_has_a_grace_period(long index, int limitMs)
+    public void An_attempt_after_the_deadline_is_detected_and_only_an_inherited_call_has_a_grace_period(long index, int limitMs)
     {
         ServiceCore service = ((IServiceHolder)Plain.Create()).Service;
         var checker = new CallTimeChecker(service, TermStartIndex: 5);
@@ -239,7 +239,7 @@ public sealed class ServiceCheckerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_run_of_the_service_fires_handles_and_reads_and_its_scenario_is_the_same_run(bool hasFaults)
+    public void A_service_run_has_timers_calls_handlers_and_readers_and_its_scenario_replays_the_same_run(bool hasFaults)
     {
         RunPlan plain = PlainPlan.Create();
         WorkloadPlan load = plain.Workload.With(ClientFunction.Add, 4 * plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 200 };

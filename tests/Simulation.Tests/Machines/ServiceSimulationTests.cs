@@ -68,7 +68,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_scenario_by_hand_fires_a_timer_by_a_skip_and_the_date_moves_too()
+    public void A_hand_written_scenario_fires_a_timer_by_skipping_time_and_the_date_advances_too()
     {
         List<ServiceStep<Shelf>> steps = [];
         MachineSimulation.OfService(() => new Library(), Workload, () => steps.Add).Replay("""
@@ -86,7 +86,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_workload_that_draws_no_command_of_the_service_is_told_so()
+    public void A_workload_that_returns_an_unknown_command_fails_with_an_explanation()
     {
         var simulation = MachineSimulation.OfService(() => new Library(), (_, _) => new Recall(1));
         string message = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Message;
@@ -104,7 +104,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public void A_json_state_machine_has_timers_and_one_that_repeats_for_ever_lets_the_run_end(int periodMs)
+    public void A_json_state_machine_has_timers_and_one_that_repeats_forever_lets_the_run_end(int periodMs)
     {
         var simulation = MachineSimulation.Of(() => new Metronome(TimeSpan.FromMilliseconds(periodMs)), _ => "start", () => step =>
         {
@@ -117,7 +117,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_own_state_machine_has_ids_random_numbers_and_a_date_that_all_nodes_agree_on()
+    public void A_custom_state_machine_has_ids_random_numbers_and_a_date_that_all_nodes_agree_on()
     {
         HashSet<string> replies = [];
         var simulation = MachineSimulation.OfBytes(() => new Lottery(), _ => [1], () => step => replies.Add(Convert.ToHexString(Assert.Single(step.Events).Data.Span)));

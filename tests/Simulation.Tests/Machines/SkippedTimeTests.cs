@@ -11,7 +11,7 @@ public sealed class SkippedTimeTests(ITestOutputHelper output)
     [InlineData(2)]
     [InlineData(120)]
     [InlineData(3600)]
-    public void A_timeout_is_met_both_before_and_after_it_expires(int seconds)
+    public void A_timeout_is_observed_both_before_and_after_it_expires(int seconds)
     {
         var simulation = MachineSimulation.Of(() => new Cloakroom(TimeSpan.FromSeconds(seconds)), Cloakroom.Workload);
         simulation.KindOf = value => (value as Cloakroom.Reply)?.Outcome.ToString();
@@ -45,7 +45,7 @@ public sealed class SkippedTimeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_scenario_skips_the_time_that_it_names_and_no_other()
+    public void A_scenario_skips_exactly_the_time_that_it_specifies()
     {
         List<int> minutes = [];
         MachineSimulation.Of(() => new Cloakroom(TimeSpan.Zero), Cloakroom.Workload, () => step => minutes.Add((int)step.Context.Time.TotalMinutes)).Replay("""

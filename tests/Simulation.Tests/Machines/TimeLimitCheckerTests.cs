@@ -16,7 +16,7 @@ public sealed class TimeLimitCheckerTests
         settings: "forming yes, own-machine service", election: "until n1 leads and all level 0.8");
 
     [Fact]
-    public void A_healthy_leader_that_does_not_fire_a_timer_is_found()
+    public void A_healthy_leader_that_does_not_fire_a_timer_is_detected()
     {
         var checker = new LatenessChecker(_stage.Node(1), _stage.Options);
         TimeSpan now = _stage[1].Now;
@@ -30,7 +30,7 @@ public sealed class TimeLimitCheckerTests
     }
 
     [Fact]
-    public void A_call_that_is_attempted_late_or_given_up_early_by_true_time_is_found()
+    public void A_call_that_is_attempted_late_or_given_up_early_in_real_time_is_detected()
     {
         Entry made = _stage.Raft(1).Log[_stage.Raft(1).Log.LastIndex];
         var call = new PendingCall(new CallId("c", made.Index, 0), new ServiceTime(made.Stamp.Time, DateMs: 0), "Question", []);

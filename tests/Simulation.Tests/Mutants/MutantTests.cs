@@ -28,7 +28,7 @@ public sealed class MutantTests
     }
 
     [Fact]
-    public void Lines_that_are_not_there_exactly_once_are_an_error()
+    public void An_edit_whose_lines_do_not_occur_exactly_once_is_an_error()
     {
         var edit = new Edit("a.cs", "  one\n", "  two\n");
         Assert.Equal("  two\nrest\n", edit.ApplyTo("  one\nrest\n"));
@@ -55,14 +55,14 @@ public sealed class MutantTests
     [InlineData(0, "2000 seeds, 0 failed", false, "", 0)]
     [InlineData(null, "100 of 2000 seeds, 0 failed, 60 s", false, "TIME", 0)]
     [InlineData(134, "Unhandled exception. System.IndexOutOfRangeException", true, "CRASH", 1)]
-    public void The_outcome_is_read_from_what_a_sweep_prints(int? exitCode, string output, bool isFound, string checker, long seed)
+    public void The_outcome_is_parsed_from_the_output_of_a_sweep(int? exitCode, string output, bool isFound, string checker, long seed)
     {
         Outcome outcome = SweepOutput.Read(exitCode, output);
         Assert.Equal((isFound, checker, seed), (outcome.IsFound, outcome.Checker, outcome.Seed));
     }
 
     [Fact]
-    public void A_mutant_of_what_the_simulator_does_not_run_names_a_test()
+    public void A_mutant_of_code_that_the_simulator_does_not_run_names_a_test()
     {
         Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/Hosting/A.cs\n-old\n");
         Assert.Equal(new MutantTest("tests/Hosting.Tests", "A_sentence"), mutant.Test);
@@ -74,7 +74,7 @@ public sealed class MutantTests
     [InlineData(0, "Passed!  - Failed:     0, Passed:     1, Skipped:     0", false, "the test passed")]
     [InlineData(1, "The active test run was aborted. Reason: Test host process crashed", true, "the process of the tests ended")]
     [InlineData(null, "", true, "the test was stopped at its limit of time")]
-    public void The_outcome_is_read_from_what_a_test_prints(int? exitCode, string output, bool isFound, string reason)
+    public void The_outcome_is_parsed_from_the_output_of_a_test(int? exitCode, string output, bool isFound, string reason)
     {
         Outcome outcome = TestOutput.Read(exitCode, output);
         Assert.Equal((isFound, reason), (outcome.IsFound, outcome.Reason));

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Tests.Mutants;
 public sealed class SwitchingTests
 {
     [Fact]
-    public void A_mutant_behind_its_switch_does_what_the_mutated_text_does()
+    public void A_mutant_that_is_enabled_by_its_switch_behaves_like_the_mutated_source()
     {
         var file = new SourceFile("core/B.cs", """
             public static class B

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 public sealed class DamagedStartPropertyTests
 {
     [Fact]
-    public void A_start_on_a_damaged_directory_has_all_its_data_or_knows_that_it_lacks_some()
+    public void A_node_that_starts_on_a_corrupted_directory_has_all_its_data_or_knows_that_it_lacks_some()
     {
         int count = 0;
         Seeds.ForEach(8, seed =>

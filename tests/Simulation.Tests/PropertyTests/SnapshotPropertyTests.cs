@@ -7,5 +7,5 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 public sealed class SnapshotPropertyTests
 {
     [Fact]
-    public void A_damaged_snapshot_is_repaired_or_refused_and_the_scrub_finds_it() => Seeds.Check(200, SnapshotFileProperty.Run);
+    public void A_corrupted_snapshot_is_repaired_or_rejected_and_the_scrub_detects_it() => Seeds.Check(200, SnapshotFileProperty.Run);
 }

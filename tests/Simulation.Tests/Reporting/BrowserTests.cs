@@ -22,7 +22,7 @@ public sealed partial class BrowserTests
     }
 
     [BrowserFact]
-    public void A_run_that_does_not_hold_is_shown_without_an_error()
+    public void A_run_with_an_unmet_expectation_is_shown_without_an_error()
     {
         var page = new StringWriter();
         Report.Write("unmet", ReportPageTests.Unmet, page);

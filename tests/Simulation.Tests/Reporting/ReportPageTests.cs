@@ -26,7 +26,7 @@ public sealed partial class ReportPageTests
     }
 
     [Fact]
-    public void The_page_asks_nobody_for_anything()
+    public void The_page_loads_no_external_resources()
     {
         string page = PageOf(3);
         Assert.DoesNotMatch(Foreign(), page);
@@ -34,7 +34,7 @@ public sealed partial class ReportPageTests
     }
 
     [Fact]
-    public void The_same_run_has_the_same_page() => Assert.Equal(PageOf(7), PageOf(7));
+    public void The_same_run_produces_the_same_page() => Assert.Equal(PageOf(7), PageOf(7));
 
     [Fact]
     public void No_text_can_end_the_data_or_become_an_element()
@@ -66,7 +66,7 @@ public sealed partial class ReportPageTests
     }
 
     [Fact]
-    public void The_command_wants_a_seed_or_a_scenario_and_a_place_that_can_be_written()
+    public void The_command_requires_either_a_seed_or_a_scenario_and_a_writable_output_path()
     {
         Assert.Equal(ExitCodes.UsageError, Command("report", "--out", "page.html").Code);
         Assert.Equal(ExitCodes.UsageError, Command("report", "--seed", "1", "--scenario", "x", "--out", "page.html").Code);

@@ -16,7 +16,7 @@ public sealed class RunRecorderTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_run_that_is_recorded_is_the_run_that_it_is_without(ulong seed)
+    public void Recording_does_not_change_a_run(ulong seed)
     {
         (_, RunResult recorded) = Record(seed);
         Assert.Equal(Simulator.Run(seed).ToString(), recorded.ToString());
@@ -24,7 +24,7 @@ public sealed class RunRecorderTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void What_is_recorded_of_a_node_at_the_end_is_what_the_node_is(ulong seed)
+    public void The_recorded_final_state_of_a_node_matches_the_node(ulong seed)
     {
         (RunRecorder recorder, _) = Record(seed);
         foreach (NodeTrack track in recorder.Nodes)
@@ -48,7 +48,7 @@ public sealed class RunRecorderTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Every_frame_has_arrived_or_got_lost_or_is_still_under_way(ulong seed)
+    public void Every_frame_has_arrived_or_was_lost_or_is_still_in_flight(ulong seed)
     {
         (RunRecorder recorder, RunResult result) = Record(seed);
         var arrivals = new int[recorder.Frames.Count];
@@ -80,7 +80,7 @@ public sealed class RunRecorderTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Rows_are_in_order_and_every_step_and_operation_has_its_own(ulong seed)
+    public void Rows_are_in_time_order_and_every_step_and_operation_has_its_own_row(ulong seed)
     {
         var script = new RunScript();
         RunPlan plan = RunPlan.Draw(seed);

@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Tests.Runs;
 public sealed class BitFlipRunTests
 {
     [Fact]
-    public void Whatever_bit_turns_over_nothing_is_lost_and_it_does_not_stay()
+    public void A_flipped_bit_loses_no_data_and_is_either_harmless_or_repaired()
     {
         var outcomes = new HashSet<BitFlipOutcome>();
         var files = new HashSet<string>();
@@ -26,5 +26,5 @@ public sealed class BitFlipRunTests
     }
 
     [Fact]
-    public void The_same_seed_is_the_same_run() => Assert.Equal(BitFlipRun.Run(7).Run.TraceHash, BitFlipRun.Run(7).Run.TraceHash);
+    public void The_same_seed_produces_the_same_run() => Assert.Equal(BitFlipRun.Run(7).Run.TraceHash, BitFlipRun.Run(7).Run.TraceHash);
 }

@@ -14,14 +14,14 @@ public sealed class ClientMomentTests
     private static readonly FaultPlan Restarting = Calm.Faults with { ClientRestarts = 1, DurationMax = TimeSpan.FromSeconds(1) };
 
     [Fact]
-    public void Clients_restart_at_moments_with_an_operation_under_way()
+    public void Clients_restart_at_selected_moments_while_an_operation_is_in_flight()
     {
         RunResult result = Run(Calm with { Faults = Restarting with { Interval = TimeSpan.FromDays(100) } });
         Assert.NotEqual(0, result.Contents[Quantity.LostOperations]);
     }
 
     [Fact]
-    public void Clients_restart_at_any_time_and_a_recording_repeats_it()
+    public void Clients_restart_at_any_time_and_a_recording_replays_the_run()
     {
         RunPlan plan = Calm with { Faults = Restarting with { Interval = TimeSpan.FromMilliseconds(20) } };
         var recording = new RunScript();
@@ -33,14 +33,14 @@ public sealed class ClientMomentTests
     }
 
     [Fact]
-    public void A_fault_strikes_where_a_client_restarts()
+    public void A_fault_is_injected_when_a_client_restarts()
     {
         Assert.Equal(0, Run(Calm with { Faults = Restarting }).Faults);
         Assert.NotEqual(0, Run(Calm with { Faults = Restarting.With(Moment.ClientRestarts, 1) }).Faults);
     }
 
     [Fact]
-    public void A_fault_strikes_where_a_client_gives_up()
+    public void A_fault_is_injected_when_a_client_gives_up()
     {
         RunPlan lossy = Calm with { Network = Calm.Network with { Loss = 0.2 }, Workload = Calm.Workload with { IsHasty = true } };
         Assert.Equal(0, CountStrikes(lossy));

@@ -28,14 +28,14 @@ public sealed class ClientQueryResponseTests
     private byte[] Reply => [.. World.States.At(Written.Index).Outcome.Reply];
 
     [Fact]
-    public void A_reply_can_be_read()
+    public void An_unreadable_reply_is_detected()
     {
         var book = new OperationTracker(World, _stage.Plan, 0);
         Red("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
     }
 
     [Fact]
-    public void A_number_that_is_used_again_gets_its_first_answer()
+    public void A_reused_sequence_number_must_get_its_first_response()
     {
         var repeated = new SequenceNumberReuse(World, _stage.Plan, 0);
         var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
@@ -46,7 +46,7 @@ public sealed class ClientQueryResponseTests
     }
 
     [Fact]
-    public void A_client_is_told_of_what_it_waits_for_and_not_that_it_is_malformed()
+    public void A_client_gets_results_only_for_its_current_operation_and_a_well_formed_command_is_never_Malformed()
     {
         ClientOperation over = Client.Latest!, current = Begin(ClientFunction.Write);
         Red("ANS", "and waits for something else", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
@@ -56,7 +56,7 @@ public sealed class ClientQueryResponseTests
 
     /// <summary>A new session does not know the write, so it stands in for a session that forgets a cancellation.</summary>
     [Fact]
-    public void A_cancelled_write_is_given_back()
+    public void A_canceled_write_must_be_completed()
     {
         SimulatedClient right = WithOverdueWrite(out _);
         right.OnWake();
@@ -78,11 +78,11 @@ public sealed class ClientQueryResponseTests
     }
 
     [Fact]
-    public void A_router_gives_an_operation_back_once() =>
+    public void A_router_completes_an_operation_only_once() =>
         Red("ANS", "was told twice what came of its operation 1", () => ((IClientPort)Way).Complete(1, OperationOutcome.Applied, Reply));
 
     [Fact]
-    public void Only_what_has_been_sent_is_unknown()
+    public void Only_an_operation_that_was_sent_can_have_an_unknown_outcome()
     {
         ClientOperation sent = Begin(ClientFunction.Write);
         ((IClientPort)Way).Complete(2, OperationOutcome.Unknown, []);
@@ -93,7 +93,7 @@ public sealed class ClientQueryResponseTests
     }
 
     [Fact]
-    public void A_router_gives_an_operation_back_by_its_deadline()
+    public void A_router_completes_an_operation_by_its_deadline()
     {
         ClientOperation operation = Begin(ClientFunction.Read);
         operation.GiveUpAt = World.Queue.Now;
@@ -119,7 +119,7 @@ public sealed class ClientQueryResponseTests
     }
 
     [Fact]
-    public void A_node_answers_a_request_once()
+    public void A_node_responds_to_a_request_only_once()
     {
         long number = World.Register(new Request(0, RequestKind.Read));
         World.Answer(_stage[1], number, new Answer());

@@ -44,7 +44,7 @@ public sealed class FaultPairTests
     [Theory]
     [InlineData("", false, "no write has succeeded")]
     [InlineData("isolate n3; c0 put a 1 via n1; until c0 ok", true, "n3 has not applied")]
-    public void A_healthy_quorum_that_makes_no_progress_is_found(string lines, bool isAcknowledged, string reason)
+    public void A_healthy_quorum_that_makes_no_progress_is_detected(string lines, bool isAcknowledged, string reason)
     {
         var stage = new Stage(lines);
         var progress = new QuorumProgressChecker(stage.World, stage.Plan, new MemberFaults(stage.World, stage.Plan), limit: Ms(100));

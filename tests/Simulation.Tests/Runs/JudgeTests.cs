@@ -18,7 +18,7 @@ public sealed class JudgeTests
     [InlineData("disk n1 hangs for 50ms; disk n2 hangs for 50ms; disk n3 hangs for 50ms", "a write at n1 takes more than")]
     [InlineData("drop n1>n2 TimeoutNow", "a transfer to n2 takes more than one term")]
     [InlineData("drop n1<>n3 PreVoteRequest", "elections")]
-    public void A_request_or_a_fault_that_costs_too_much_is_found(string hindrance, string? excess)
+    public void A_request_or_a_fault_that_costs_too_much_is_detected(string hindrance, string? excess)
     {
         var stage = new Stage(hindrance);
         string? found = new CostBoundChecker(stage.World, stage.Plan, Patience).FindExcess();
@@ -27,7 +27,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void A_lease_with_gaps_is_found()
+    public void A_lease_with_gaps_is_detected()
     {
         RunPlan plan = new Stage().Plan;
         string Watch(string settings)
@@ -43,14 +43,14 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void A_state_that_is_not_compared_is_found()
+    public void A_state_that_is_not_compared_is_detected()
     {
         Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, Patience));
         Red("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, Patience));
     }
 
     [Fact]
-    public void A_snapshot_that_is_overdue_and_entries_that_one_covers_are_found()
+    public void An_overdue_snapshot_and_leftover_entries_that_a_snapshot_covers_are_detected()
     {
         var stage = new Stage("propose n1 x4; wait 9ms; snapshot n1; wait 50ms");
         string Find(int entriesMax, int retained) => LeftoverChecker.FindLeftovers(
@@ -79,7 +79,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void Members_that_cannot_be_changed_are_found()
+    public void A_membership_that_cannot_be_changed_is_detected()
     {
         static string Find(Stage stage) => MembershipChangeChecker.FindRejectedChange(stage.World, stage.Plan);
         Assert.Empty(Find(new Stage()));
@@ -87,7 +87,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void A_node_that_cannot_be_replaced_is_found()
+    public void A_node_that_cannot_be_replaced_is_detected()
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
         Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, Patience));
@@ -95,7 +95,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void An_order_that_does_not_end_or_is_not_done_is_found()
+    public void An_admin_request_that_does_not_end_or_does_not_take_effect_is_detected()
     {
         var sound = new Stage("order n2 transfer to n1", "addresses yes");
         Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, Patience));
@@ -107,7 +107,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void An_order_with_another_answer_than_is_due_is_found()
+    public void An_admin_request_with_an_unexpected_response_is_detected()
     {
         static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], Patience);
         Assert.Null(Find(new Stage(settings: "addresses yes")));
@@ -117,7 +117,7 @@ public sealed class JudgeTests
     [Theory]
     [InlineData("", "does not find a flipped bit")]
     [InlineData("disk n2 damages entry 3", "has not been over everything")]
-    public void A_scrub_that_does_not_run_is_found(string damage, string reason)
+    public void A_scrub_that_does_not_run_is_detected(string damage, string reason)
     {
         string lines = $"c0 works x60; until c0 done; {damage}";
         var scrubbing = new Stage(lines, "segment 4096, scrub yes");
@@ -126,7 +126,7 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void The_phases_find_a_cluster_that_does_not_get_on_and_a_history_that_is_not_linearizable()
+    public void The_phases_detect_a_cluster_that_makes_no_progress_and_a_history_that_is_not_linearizable()
     {
         var sound = new Stage();
         Assert.Equal(RunVerdict.Passed, Phases.Finish(sound.World, sound.Plan).Verdict);

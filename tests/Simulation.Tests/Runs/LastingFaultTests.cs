@@ -32,7 +32,7 @@ public sealed class LastingFaultTests
 
     /// <summary>The follower is cut off while the others delete and compact.</summary>
     [Fact]
-    public void A_full_follower_that_has_missed_the_deletions_comes_back_by_a_replacement() => Assert.Equal("passed", Simulator.Run(10123).Describe());
+    public void A_follower_with_a_full_disk_that_has_missed_the_deletions_recovers_through_a_replacement() => Assert.Equal("passed", Simulator.Run(10123).Describe());
 
     /// <summary>Two voters have halted on one command, a third is wiped, and the fourth needs many election timeouts to receive the state.</summary>
     [Fact]
@@ -41,11 +41,11 @@ public sealed class LastingFaultTests
 
     /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
     [Fact]
-    public void A_transfer_on_a_thin_link_is_sent_once_though_saves_are_due_from_its_beginning() =>
+    public void A_transfer_on_a_slow_link_is_sent_once_although_saves_are_due_from_its_beginning() =>
         Assert.Equal("passed", Simulator.Run(RunPlan.Draw(367) with { HardshipFaults = 0 }).Describe());
 
     [Fact]
-    public void A_drawn_hardship_can_be_written_as_a_scenario_and_replayed()
+    public void A_generated_lasting_fault_can_be_written_as_a_scenario_and_replayed()
     {
         RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Hardship == LastingFault.MissingPages);
         var recording = new RunScript();
@@ -54,18 +54,18 @@ public sealed class LastingFaultTests
     }
 
     [Fact]
-    public void A_node_that_does_not_come_back_is_found() =>
+    public void A_node_that_does_not_come_back_is_detected() =>
         Red("OUT", "does not serve again", Run("hardship lost-disk", "finish leaving n3 Down").Reason);
 
     [Fact]
-    public void A_transfer_that_sends_too_much_is_found()
+    public void A_transfer_that_sends_too_much_is_detected()
     {
         Assert.Equal("passed", Run("hardship lost-disk", "finish").Describe());
         Red("PRICE", "bytes were sent", Run("hardship lost-disk, snapshot-chunk 16", "finish").Reason);
     }
 
     [Fact]
-    public void A_value_that_is_gone_is_found()
+    public void A_lost_value_is_detected()
     {
         var stage = new Stage();
         var values = new AcknowledgedValues(stage.World, stage.Plan);

@@ -11,7 +11,7 @@ public sealed class OneBadDiskTests
     private static readonly string Puts = string.Concat(Enumerable.Range(1, 12).Select(n => $"c0 put k{n % 6} {n} length 300 via n1; until c0 ok; "));
 
     [Fact]
-    public void A_node_that_needs_the_whole_state_gets_it_although_the_leader_cannot_read_its_pages()
+    public void A_node_that_needs_the_full_state_gets_it_although_the_leader_cannot_read_its_pages()
     {
         // The restarts drop the entries that were kept for n3.
         var stage = new Stage(
@@ -26,7 +26,7 @@ public sealed class OneBadDiskTests
     }
 
     [Fact]
-    public void History_stays_while_one_follower_is_full_and_the_other_restarts()
+    public void History_is_kept_while_one_follower_has_a_full_disk_and_the_other_restarts()
     {
         var stage = new Stage(
             $"{Upgrade} {Puts} disk n2 full but 2500; c0 put a 13 via n1; wait 2s; crash n3 for 3s; wait 1s; c0 put b 14 via n1; until c0 failed within 100ms; wait 4s",

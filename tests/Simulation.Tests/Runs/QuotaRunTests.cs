@@ -11,7 +11,7 @@ public sealed class QuotaRunTests
     private const int RunsMax = 200;
 
     [Fact]
-    public void Runs_with_quotas_pass_and_refuse_both_puts_and_grants()
+    public void Runs_with_quotas_pass_and_reject_both_puts_and_grants()
     {
         (long runs, long puts, long grants) = (0, 0, 0);
         foreach (RunPlan plan in Enumerable.Range(1, int.MaxValue).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Workload.QuotaShare > 0))

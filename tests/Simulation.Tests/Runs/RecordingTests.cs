@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Tests.Runs;
 public sealed class RecordingTests
 {
     [Fact]
-    public void A_run_that_follows_the_recording_of_another_is_the_same_run() => Seeds.ForEach(6, seed =>
+    public void Replaying_a_recording_reproduces_the_run() => Seeds.ForEach(6, seed =>
     {
         RunPlan plan = RunPlan.Draw(seed);
         var recording = new RunScript();
@@ -23,7 +23,7 @@ public sealed class RecordingTests
     });
 
     [Fact]
-    public void A_run_without_what_was_done_to_it_is_another_run_and_passes()
+    public void A_run_with_an_empty_script_has_no_faults_and_a_different_trace_and_passes()
     {
         RunPlan drawnPlan = RunPlan.Draw(5);
         RunPlan plan = drawnPlan with { Aftermath = new Aftermath[drawnPlan.NodeCount] };

@@ -19,7 +19,7 @@ public sealed class SimulatorTests
 
     /// <summary>If the exception ended the sweep, the sweep would not report which seed caused it.</summary>
     [Fact]
-    public void An_exception_that_nobody_has_foreseen_fails_its_run_and_no_other()
+    public void An_unexpected_exception_is_reported_as_a_failure_of_its_run()
     {
         RunResult failed = Simulator.Run(RunPlan.Draw(3), new RunOptions { Watcher = new FailingWatcher() });
         Assert.Equal(RunVerdict.Violation, failed.Verdict);
@@ -27,7 +27,7 @@ public sealed class SimulatorTests
     }
 
     [Fact]
-    public void The_swarm_meets_every_kind_of_cluster_and_every_fault()
+    public void The_seeds_cover_every_kind_of_cluster_and_every_fault()
     {
         var plans = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).ToList();
         Assert.Equal([1, 2, 3, 4, 5, 7], plans.Select(p => p.NodeCount - p.Spares).Distinct().Order());
@@ -85,7 +85,7 @@ public sealed class SimulatorTests
     [InlineData(Moment.Conflict)]
     [InlineData(Moment.Answer)]
     [InlineData(Moment.Start)]
-    public void A_moment_is_struck(Moment moment)
+    public void Faults_are_injected_at_the_selected_moment(Moment moment)
     {
         RunPlan calm = SpeedPlan.Steady(TimeSpan.FromSeconds(20));
 
@@ -99,7 +99,7 @@ public sealed class SimulatorTests
     }
 
     [Fact]
-    public void A_calm_cluster_does_what_speed_measures_it_by()
+    public void The_plans_of_the_speed_benchmark_pass_without_faults_and_at_the_expected_rate()
     {
         RunResult steady = Simulator.Run(SpeedPlan.Steady(TimeSpan.FromSeconds(20)));
         AssertPassed(steady);

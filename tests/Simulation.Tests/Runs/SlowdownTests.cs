@@ -34,10 +34,10 @@ public sealed class SlowdownTests
     }
 
     [Fact]
-    public void An_unknown_outcome_is_found() => Red("SLOW", "has the outcome Unknown", Run(OneSendsBatches, Ms(4)).Reason);
+    public void An_unknown_outcome_is_detected() => Red("SLOW", "has the outcome Unknown", Run(OneSendsBatches, Ms(4)).Reason);
 
     [Fact]
-    public void A_backlog_beyond_the_limit_is_found()
+    public void A_backlog_beyond_the_limit_is_detected()
     {
         RunPlan plan = RunPlan.Draw(OneSends);
         plan = plan with { Node = plan.Node with { OwnSession = plan.Node.OwnSession with { WindowMax = 2048 } } };
@@ -45,7 +45,7 @@ public sealed class SlowdownTests
     }
 
     [Fact]
-    public void A_drawn_slowdown_can_be_written_as_a_scenario_and_replayed()
+    public void A_generated_slowdown_can_be_written_as_a_scenario_and_replayed()
     {
         (RunPlan plan, var recording) = (RunPlan.Draw(OneSendsBatches), new RunScript());
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });

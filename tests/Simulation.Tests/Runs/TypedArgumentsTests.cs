@@ -19,7 +19,7 @@ public sealed class TypedArgumentsTests : IDisposable
     [InlineData("check --history - --model kv --configurations-max 1e6", "--configurations-max: found '1e6'")]
     [InlineData("run --seed 1 --history ", "An argument is empty")]
     [InlineData("scenario /h", "'/h'")]
-    public void A_mistake_is_named(string line, string message)
+    public void An_invalid_argument_is_reported(string line, string message)
     {
         (int code, string error) = Run(line.Split(' '));
         Assert.Equal(ExitCodes.UsageError, code);
@@ -27,7 +27,7 @@ public sealed class TypedArgumentsTests : IDisposable
     }
 
     [Fact]
-    public void A_sweep_of_one_number_says_how_to_ask_for_so_many()
+    public void A_sweep_of_a_single_seed_explains_how_to_run_that_many_seeds()
     {
         // The filter excludes the seed, so the test does not have to run it.
         int seed = Enumerable.Range(10, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
@@ -36,7 +36,7 @@ public sealed class TypedArgumentsTests : IDisposable
     }
 
     [Fact]
-    public void A_sweep_answers_the_released_flags_of_coverage()
+    public void A_sweep_still_supports_the_released_coverage_flags()
     {
         string corpus = Path.Combine(_directory.FullName, "corpus");
         using var output = new StringWriter();
@@ -46,7 +46,7 @@ public sealed class TypedArgumentsTests : IDisposable
     }
 
     [Fact]
-    public void The_page_of_a_failed_scenario_says_so_in_its_title_and_outlasts_a_refused_one()
+    public void The_page_of_a_failed_scenario_has_Failed_in_its_title_and_is_not_overwritten_by_an_invalid_scenario()
     {
         (string scenario, string page) = (Path.Combine(_directory.FullName, "s"), Path.Combine(_directory.FullName, "page.html"));
         File.WriteAllText(scenario, ReportPageTests.Unmet);

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Runs;
 public sealed class WorkloadTests
 {
     [Fact]
-    public void The_swarm_draws_mixes_keys_and_sizes()
+    public void The_seeds_vary_the_operation_mix_the_keys_and_the_value_sizes()
     {
         var loads = Enumerable.Range(1, 300).Select(seed => RunPlan.Draw((ulong)seed).Workload).ToList();
         foreach (ClientFunction function in Enum.GetValues<ClientFunction>())
@@ -27,7 +27,7 @@ public sealed class WorkloadTests
     }
 
     [Fact]
-    public void Appends_are_read_whole_and_judged_in_their_order()
+    public void Runs_with_appends_pass_and_many_reads_see_several_appends()
     {
         int seen = 0, wanted = TestSize.Of(25, 100);
         for (ulong seed = 1; seed <= 40 && seen <= wanted; seed++)
@@ -45,7 +45,7 @@ public sealed class WorkloadTests
     }
 
     [Fact]
-    public void A_count_that_is_given_twice_or_skips_what_was_asked_for_is_found_out()
+    public void A_counter_value_that_is_duplicated_stale_or_too_high_is_detected()
     {
         var books = new CounterChecker();
         long first = books.OnBegun("count0", adds: true);
@@ -59,7 +59,7 @@ public sealed class WorkloadTests
     }
 
     [Fact]
-    public void What_ends_above_or_below_what_can_have_been_counted_is_found_out()
+    public void A_final_counter_value_outside_the_possible_range_is_detected()
     {
         var books = new CounterChecker();
         books.OnAdded("client 0", "count0", books.OnBegun("count0", adds: true), 1);

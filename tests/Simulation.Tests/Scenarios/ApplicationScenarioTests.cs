@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Scenarios;
 public sealed class ApplicationScenarioTests
 {
     [Fact]
-    public void A_shrunk_scenario_shows_plain_json_and_is_replayed_by_its_application_alone()
+    public void A_shrunk_scenario_shows_plain_json_and_only_its_application_can_replay_it()
     {
         var simulation = MachineSimulation.Of(() => new Doors(), _ => new Open("cellar"));
         simulation.ShrinkEffort = 20;
@@ -35,11 +35,11 @@ public sealed class ApplicationScenarioTests
     [Theory]
     [InlineData("own-machine yes\nrecorded\nat 0s c0 add count0 proposing {\"Door\":1}%01%02%03%04 via n1\nat 1s finish", "old:3: this scenario needs")]
     [InlineData("own-machine yes\nc0 add count0 proposing 5%off", "old:2: '5%off' is not a valid command")]
-    public void A_scenario_that_cannot_be_run_is_refused_with_its_line(string scenario, string message) =>
+    public void A_scenario_that_cannot_be_run_is_rejected_with_its_line_number(string scenario, string message) =>
         Assert.StartsWith(message, Assert.Throws<FormatException>(() => ScenarioRunner.Run("old", scenario)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void A_command_that_is_drawn_after_the_faults_stays_in_the_shrunk_scenario()
+    public void A_command_that_is_generated_after_the_faults_stays_in_the_shrunk_scenario()
     {
         RunPlan plain = PlainPlan.Create();
         RunPlan plan = plain with

@@ -49,7 +49,7 @@ public sealed class ConditionTests
     });
 
     [Fact]
-    public void Every_kind_of_condition_and_every_number_is_seen_to_fail()
+    public void Every_kind_of_condition_and_every_checked_number_has_a_failing_case()
     {
         Condition[] failing = [.. Cases.Select(each => ScenarioParser.Read("a", TextOf("", each.Fails)).Statements.OfType<ExpectStatement>().Single().Condition)];
         IEnumerable<Type> kinds = typeof(Condition).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Condition)) && !type.IsAbstract);

@@ -24,7 +24,7 @@ public sealed class CrashPointTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public void What_was_acknowledged_outlives_the_power_of_everyone_whenever_it_goes()
+    public void Acknowledged_writes_survive_a_power_loss_of_all_nodes_at_any_point()
     {
         int cases = 0;
         foreach ((string loss, string slowDisks) in TestSize.Of(Circumstances[..1], Circumstances))

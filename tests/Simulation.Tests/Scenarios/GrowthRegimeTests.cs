@@ -13,7 +13,7 @@ public sealed class GrowthRegimeTests
     private int _written;
 
     [Fact]
-    public void One_node_grows_to_five_and_leaves()
+    public void A_single_node_grows_to_five_and_then_leaves_the_cluster()
     {
         foreach (int seed in Enumerable.Range(1, int.MaxValue).Where(AreAllPromotable).Take(Seeds.AtLeast(40)))
         {

@@ -90,7 +90,7 @@ public sealed partial class LanguageTests
     }
 
     [Fact]
-    public void The_page_lists_exactly_the_settings_that_exist_with_their_defaults()
+    public void The_documentation_lists_exactly_the_settings_that_exist_with_their_defaults()
     {
         IEnumerable<string> rows = Page.Split("### Settings")[1].Split("###")[0].Split('\n').Where(line => line.StartsWith("| `", StringComparison.Ordinal));
         IEnumerable<string> listed = rows.SelectMany(row => row.Split('|')[1].Split(',')).Select(name => name.Trim(' ', '`'));
@@ -99,7 +99,7 @@ public sealed partial class LanguageTests
     }
 
     [Fact]
-    public void The_page_has_every_statement_forgery_and_hand_made_frame()
+    public void The_documentation_has_every_statement_forgery_and_hand_made_frame()
     {
         Assert.All(Verbs, verb => Assert.Matches($@"(?m)^\| .*`(c0 )?{verb.Split(' ')[^1]}[` ]", Page));
         Assert.All(Enum.GetValues<Forgery>(), what => Assert.Contains(StepWriter.Write(what), Page, StringComparison.Ordinal));

@@ -37,7 +37,7 @@ public sealed class LeaseDriftTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_lease_without_a_margin_is_refused()
+    public void A_lease_without_a_margin_is_rejected()
     {
         string text = ScenarioFiles.Read(Name).Replace("lease 90ms", "lease 100ms", StringComparison.Ordinal);
         FormatException refused = Assert.Throws<FormatException>(() => ScenarioRunner.Run(Name, text));

@@ -17,18 +17,18 @@ public sealed class OddInputTests
     [InlineData("trials 2, part-trials 3; " + Led + "finish; expect run has PartTrials >= 3 and run has Trials >= 1")]
     [InlineData("# lines that end in CR\relect n1\rc0 put x 1\runtil c0 ok")]
     [InlineData("nodes 2, witnesses 1; recorded; finish")]
-    public void It_ends_with_the_right_verdict(string lines)
+    public void An_unusual_scenario_ends_with_the_right_verdict(string lines)
     {
         ScenarioResult result = Run(lines);
         Assert.True(result.IsAsExpected, result.ToString());
     }
 
     [Fact]
-    public void A_wiped_majority_is_called_that() =>
+    public void A_wiped_majority_is_reported_as_such() =>
         Assert.Contains("voters have lost their data directories", Run(Led + "wipe n2; wipe n3; finish").Run.Describe(), StringComparison.Ordinal);
 
     [Fact]
-    public void A_sweep_that_runs_no_seed_is_wrong_use()
+    public void A_sweep_that_runs_no_seed_is_a_usage_error()
     {
         int seed = Enumerable.Range(1, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
         using var error = new StringWriter();

@@ -137,7 +137,7 @@ public sealed class RoundTripTests
     ];
 
     [Fact]
-    public void A_drawn_run_that_is_written_as_a_scenario_and_read_back_is_the_same_run() => Seeds.ForEach(6, seed =>
+    public void A_generated_run_that_is_written_as_a_scenario_and_read_back_is_the_same_run() => Seeds.ForEach(6, seed =>
     {
         RunPlan plan = RunPlan.Draw(seed);
         var recording = new RunScript();

@@ -8,7 +8,7 @@ public sealed class ScenarioFilesTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Every_scenario_ends_as_its_file_says(string name)
+    public void Every_scenario_ends_as_its_file_expects(string name)
     {
         ScenarioResult result = ScenarioRunner.Run(name, ScenarioFiles.Read(name));
         Assert.True(result.IsAsExpected, result.ToString());
@@ -16,7 +16,7 @@ public sealed class ScenarioFilesTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Every_scenario_says_where_it_was_seen_and_what_is_right_and_is_short(string name)
+    public void Every_scenario_is_short_and_documents_where_it_was_seen_and_the_correct_behavior(string name)
     {
         string[] lines = ScenarioFiles.Read(name).TrimEnd().Split('\n');
         string[] comment = [.. lines.TakeWhile(line => line.StartsWith('#'))];
@@ -26,7 +26,7 @@ public sealed class ScenarioFilesTests
     }
 
     [Fact]
-    public void The_folder_explains_each_of_its_files()
+    public void The_README_links_to_every_scenario_file()
     {
         string page = File.ReadAllText(ScenarioFiles.PathOf("README.md"));
         Assert.All(ScenarioFiles.Names, name => Assert.Contains($"({name})", page, StringComparison.Ordinal));

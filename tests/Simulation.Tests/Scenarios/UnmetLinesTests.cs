@@ -19,7 +19,7 @@ public sealed class UnmetLinesTests
     [InlineData("elect n1\nexpect n1>n2 sent Heartbeat >= 1", 2, "expected n1>n2 sent Heartbeat >= 1; it is 0")]
     [InlineData("elect n1\nc0 get x\nuntil c0 ok 5 within 1s", 3, "timed out after 1s waiting until c0 ok 5; the client read absent")]
     [InlineData("elect n1\nfinish\nexpect violation LIN", 0, "expected the verdict 'violation LIN', but got: passed")]
-    public void A_line_that_does_not_hold_is_named_and_explained(string text, int line, string problem)
+    public void A_line_whose_expectation_is_not_met_is_named_and_explained(string text, int line, string problem)
     {
         ScenarioResult result = ScenarioRunner.Run("a.scenario", text);
         Assert.False(result.IsAsExpected);
@@ -28,7 +28,7 @@ public sealed class UnmetLinesTests
     }
 
     [Fact]
-    public void What_repeats_is_done_as_often_as_it_says_and_counting_can_begin_anew()
+    public void A_repeat_block_runs_the_specified_number_of_times_and_counts_can_be_reset()
     {
         const string Text = """
             elect n1
@@ -50,7 +50,7 @@ public sealed class UnmetLinesTests
     }
 
     [Fact]
-    public void The_command_prints_a_line_for_each_file_and_what_happened_if_asked()
+    public void The_command_prints_a_line_for_each_file_and_the_trace_on_request()
     {
         string path = ScenarioFiles.PathOf("figure-8-d.scenario");
         (int code, string output) = Run("scenario", path);

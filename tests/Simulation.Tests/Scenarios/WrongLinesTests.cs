@@ -69,7 +69,7 @@ public sealed class WrongLinesTests
     [InlineData("repeat x3", "this 'repeat' has no 'end' below it")]
     [InlineData("wait 1s\nnodes 5", "'nodes' is a setting; settings must come before everything else")]
     [InlineData("wait 1s\ndown n1", "'down' must come after the settings, and before the first line that does something")]
-    public void A_wrong_line_is_named_and_explained(string lines, string message)
+    public void An_invalid_line_is_named_and_explained(string lines, string message)
     {
         FormatException wrong = Assert.Throws<FormatException>(() => ScenarioRunner.Run("a.scenario", $"# A comment.\n{lines}\n"));
         int line = 1 + lines.Split('\n').Length;
@@ -85,7 +85,7 @@ public sealed class WrongLinesTests
     [InlineData("expect n1 leads and n2 leads or n3 leads", "a line cannot have both 'and' and 'or'; write two lines, or remove one")]
     [InlineData("expect c0 great", "'great' is not an outcome; expected ok, failed, unknown, busy or done")]
     [InlineData("until n1 leads within", "the time after 'within' is missing at the end of the line")]
-    public void So_is_a_wrong_condition(string lines, string message) => A_wrong_line_is_named_and_explained(lines, message);
+    public void An_invalid_condition_is_named_and_explained(string lines, string message) => An_invalid_line_is_named_and_explained(lines, message);
 
     [Theory]
     [InlineData("", "nothing happens in this scenario")]

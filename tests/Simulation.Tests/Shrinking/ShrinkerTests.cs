@@ -46,7 +46,7 @@ public sealed class ShrinkerTests
     /// <summary>Regression: a run failed at a time precise to 0.1 microseconds, and cutting the run off there undid the rounding of its end.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public void The_end_of_a_shrunk_run_is_a_round_instant_behind_the_failure()
+    public void A_shrunk_run_ends_at_a_round_time_after_the_failure()
     {
         ShrinkResult result = Shrunk.Value;
         Scenario scenario = ScenarioParser.Read("shrunk", result.Scenario);
@@ -57,7 +57,7 @@ public sealed class ShrinkerTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public void The_remarks_on_top_are_about_the_shrunk_run_itself()
+    public void The_header_comment_describes_the_shrunk_run_itself()
     {
         ShrinkResult result = Shrunk.Value;
         RunResult run = ScenarioRunner.Run("shrunk", result.Scenario).Run;
@@ -67,7 +67,7 @@ public sealed class ShrinkerTests
 
     /// <summary>Regression: a failure that needed no steps left no decisions, and the shrinker failed because there was no last client.</summary>
     [Fact]
-    public void Nothing_but_a_world_can_be_left_of_a_run()
+    public void The_shrinker_handles_a_run_that_has_no_decisions_left()
     {
         RunPlan plan = Failing.Value;
         int runs = 0;
@@ -92,7 +92,7 @@ public sealed class ShrinkerTests
 
     /// <summary>Regression: when it was rounded alone, the second of two simultaneous steps moved before the first.</summary>
     [Fact]
-    public void Rounding_keeps_the_order_of_steps_of_one_instant()
+    public void Rounding_keeps_the_order_of_simultaneous_steps()
     {
         Decision[] steps = [At(14, new CrashStep(0, Unsynced.Stays, Lasting.Forever)), At(14, new RestartStep(0)), At(16, new PauseStep(1, Lasting.Forever))];
         var candidate = new Candidate(PlainPlan.Create(), [], steps);
@@ -128,7 +128,7 @@ public sealed class ShrinkerTests
     [InlineData("INV n1: a sequence is applied once (X2) (1, 1)", "INV n2: a sequence is applied once (X2) (4, 7)", true)]
     [InlineData("INV n1: a sequence is applied once (X2) (1, 1)", "INV n1: terms do not fall (E1) (1, 1)", false)]
     [InlineData("CI n1 committed 4:44 where 5:44 was committed before", "CI n2 committed 2:2 where 3:2 was committed before", true)]
-    public void A_failure_is_the_same_when_it_breaks_the_same_promise(string one, string other, bool isSame)
+    public void Two_failures_are_the_same_when_they_violate_the_same_guarantee(string one, string other, bool isSame)
     {
         RunResult passed = Simulator.Run(PlainPlan.Create());
         Assert.Equal(isSame, FailureKind.Of(passed with { Reason = one }) == FailureKind.Of(passed with { Reason = other }));
@@ -141,7 +141,7 @@ public sealed class ShrinkerTests
     [InlineData("cut n1 n2 | n3 n4 n5")]
     [InlineData("isolate n4 but n2")]
     [InlineData("cut n1>n2 n3<>n5")]
-    public void A_cut_is_written_by_its_shape(string words)
+    public void A_cut_is_written_in_the_form_that_matches_its_shape(string words)
     {
         RunPlan plan = PlainPlan.Create() with { NodeCount = 5, Aftermath = new Aftermath[5] };
         Step step = new StepParser(plan).TryRead(new Words("test", 1, words))!;

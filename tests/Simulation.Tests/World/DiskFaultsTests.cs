@@ -24,7 +24,7 @@ public sealed class DiskFaultsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_rots_has_a_witness(bool restarts)
+    public void Corruption_is_injected_only_where_it_can_be_distinguished_from_a_torn_tail(bool restarts)
     {
         var faults = new DiskFaults();
         var disk = new SimulatedDisk(faults);

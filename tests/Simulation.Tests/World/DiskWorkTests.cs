@@ -102,7 +102,7 @@ public sealed class DiskWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_snapshot_with_right_checksums_can_be_read()
+    public void A_snapshot_with_valid_checksums_must_be_readable()
     {
         _stage.World.Backups.Take(_stage[1], isOfDirectory: false);
         Backup backup = _stage.World.Backups[0];

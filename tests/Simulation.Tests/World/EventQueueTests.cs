@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Tests.World;
 public sealed class EventQueueTests
 {
     [Fact]
-    public void Events_come_by_time_then_those_from_outside_then_in_the_order_of_scheduling()
+    public void Events_are_ordered_by_time_then_external_events_first_then_by_the_order_of_scheduling()
     {
         var queue = new EventQueue();
         var random = new DeterministicRandom(5);
@@ -29,7 +29,7 @@ public sealed class EventQueueTests
     }
 
     [Fact]
-    public void What_is_scheduled_while_others_happen_finds_its_place()
+    public void Events_that_are_scheduled_while_the_queue_is_drained_stay_in_time_order()
     {
         var queue = new EventQueue();
         var random = new DeterministicRandom(6);

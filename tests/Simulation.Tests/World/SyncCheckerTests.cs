@@ -20,7 +20,7 @@ public sealed class SyncCheckerTests
     [InlineData("Write snapshot-new 0, Write hard-state 0, [Sync hard-state], finished", "stopped in order")]
     [InlineData("scrub, Write wal.log 0, [Sync wal.log], scrubbed", "has repaired")]
     [InlineData("Write snapshot-new 0, Write snapshot-new 100, [Sync snapshot-new], Write snapshot-new 200", "a portion has 150")]
-    public void A_missing_sync_is_noticed_without_a_loss_of_power(string operations, string said)
+    public void A_missing_sync_is_detected_without_a_power_loss(string operations, string said)
     {
         string[] steps = operations.Split(", ");
         Play(steps.Select(step => step.Trim('[', ']')));
@@ -28,7 +28,7 @@ public sealed class SyncCheckerTests
     }
 
     [Fact]
-    public void A_file_or_a_state_that_stays_open_is_noticed()
+    public void A_file_or_a_state_that_stays_open_is_detected()
     {
         var holdings = new ResourceLeakChecker(Node);
         holdings.OnStep(openFiles: 6, deletedAndOpen: null);

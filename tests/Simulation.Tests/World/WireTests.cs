@@ -20,7 +20,7 @@ public sealed class WireTests
     private SimulatedNode Leader => _stage[1];
 
     [Fact]
-    public void What_a_node_sends_is_for_another_one_and_can_be_decoded()
+    public void A_sent_frame_must_be_addressed_to_another_node_and_be_decodable()
     {
         PromiseChecker checker = _stage.World.Promises;
         void Send(NodeId target, byte[] frame) => checker.OnSend(_stage.Node(2), 1, target, frame);
@@ -30,7 +30,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void A_frame_parses_unless_it_was_damaged()
+    public void A_frame_parses_unless_it_was_corrupted()
     {
         byte[] damaged = [.. _right[..^1], (byte)(_right[^1] ^ 1)];
         Leader.OnFrame(1, OfN2(_right));
@@ -40,7 +40,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void Only_a_forged_frame_cannot_be_decoded()
+    public void Only_a_forged_frame_may_be_undecodable()
     {
         SimulatedFrame empty = OfN2(WithoutBody(MessageKind.AppendAccepted));
         Leader.OnFrame(1, empty with { IsForged = true });
@@ -49,7 +49,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void A_notice_of_a_recovery_can_be_decoded()
+    public void A_recovery_notice_must_be_decodable()
     {
         DirectoryChecker checker = _stage.World.Directories;
         Assert.Null(checker.OnArriving(Leader, 1, OfN2(_right)));
