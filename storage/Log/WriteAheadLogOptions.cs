@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -14,7 +15,7 @@ public sealed record WriteAheadLogOptions
     /// <summary>The maximum value of <see cref="SegmentBytes"/>, 1 GiB.</summary>
     public const int SegmentBytesMax = 1 << 30;
 
-    /// <summary>The default and maximum value of <see cref="MendBytesMax"/>, 4 KiB. For the rationale, see docs/internals/repair.md.</summary>
+    /// <summary>The default and maximum value of <see cref="MaxRepairBytes"/>, 4 KiB. For the rationale, see docs/internals/repair.md.</summary>
     public const int MendBytesMaxDefault = 4 << 10;
 
     /// <summary>
@@ -61,7 +62,11 @@ public sealed record WriteAheadLogOptions
     /// Gets the number of times that a node has started on the data directory, including this startup. The count is stored with the log. The default is 0,
     /// which means that the count is unknown and is not checked.
     /// </summary>
-    public uint Life { get; init; }
+    public uint Incarnation { get; init; }
+
+    /// <summary>The earlier name of <see cref="Incarnation"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public uint Life { get => Incarnation; init => Incarnation = value; }
 
     /// <summary>
     /// Gets the minimum startup count to expect in the log, which records how many times a node has started on the data directory. A log with a lower count is
@@ -76,7 +81,11 @@ public sealed record WriteAheadLogOptions
     /// and is recovered from a peer. The range is from 0, which disables the repair, to <see cref="MendBytesMaxDefault"/> (4 KiB), which is the default.
     /// </summary>
     /// <remarks>Other corruption is mistaken for a single flipped bit once in 2^32 / (8 * length) cases.</remarks>
-    public int MendBytesMax { get; init; } = MendBytesMaxDefault;
+    public int MaxRepairBytes { get; init; } = MendBytesMaxDefault;
+
+    /// <summary>The earlier name of <see cref="MaxRepairBytes"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public int MendBytesMax { get => MaxRepairBytes; init => MaxRepairBytes = value; }
 
     /// <summary>
     /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if the node's last

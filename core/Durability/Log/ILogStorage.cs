@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
@@ -112,7 +113,11 @@ public readonly record struct LogRecovery(
     /// Gets the readable entries after the last gap in a corrupted log, or null if the log cannot be restored by fetching the missing entries from peers
     /// (<see cref="MayBeFilled"/> is false).
     /// </summary>
-    public IReadOnlyList<Entry>? Behind => MayBeFilled ? Pieces![^1] : null;
+    public IReadOnlyList<Entry>? EntriesAfterGap => MayBeFilled ? Pieces![^1] : null;
+
+    /// <summary>The earlier name of <see cref="EntriesAfterGap"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<Entry>? Behind => EntriesAfterGap;
 
     /// <summary>
     /// The index at which the log ended when startup truncated it because of a lost snapshot, provided that the log was complete then and has received no entry

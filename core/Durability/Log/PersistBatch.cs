@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -32,7 +33,11 @@ public sealed class PersistBatch
     /// Gets or sets the last index of the snapshot that replaces the whole log in this batch, or 0 if there is no such snapshot. The log restarts after that
     /// index.
     /// </summary>
-    public long RestartsBehind { get; set; }
+    public long RestartsAfter { get; set; }
+
+    /// <summary>The earlier name of <see cref="RestartsAfter"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public long RestartsBehind { get => RestartsAfter; set => RestartsAfter = value; }
 
     /// <summary>
     /// Gets or sets the index before which all entries are covered by a durable snapshot and can be removed, or null if the batch removes no prefix.

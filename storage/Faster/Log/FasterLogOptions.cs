@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Wal;
@@ -32,8 +33,12 @@ public sealed record FasterLogOptions
     /// </summary>
     public NodeIdentity Owner { get; init; }
 
-    /// <inheritdoc cref="WriteAheadLogOptions.Life"/>
-    public uint Life { get; init; }
+    /// <inheritdoc cref="WriteAheadLogOptions.Incarnation"/>
+    public uint Incarnation { get; init; }
+
+    /// <summary>The earlier name of <see cref="Incarnation"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public uint Life { get => Incarnation; init => Incarnation = value; }
 
     /// <inheritdoc cref="WriteAheadLogOptions.LifeKnown"/>
     public uint LifeKnown { get; init; }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Configuration.Loading;
 
 namespace DEngine;
@@ -9,5 +10,9 @@ public sealed class ConfigurationException(IReadOnlyList<ConfigurationMistake> m
     : Exception(string.Join(Environment.NewLine, mistakes), inner)
 {
     /// <summary>Gets the configuration errors. Each one states what is wrong, where it is, and what is allowed.</summary>
-    public IReadOnlyList<ConfigurationMistake> Mistakes { get; } = mistakes;
+    public IReadOnlyList<ConfigurationMistake> Errors { get; } = mistakes;
+
+    /// <summary>The earlier name of <see cref="Errors"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<ConfigurationMistake> Mistakes => Errors;
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Configuration;
 using DEngine.Engine;
 
@@ -44,10 +45,14 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     public bool IsLeader => Parts.View.IsLeader;
 
     /// <summary>
-    /// Gets, without waiting, whether the cluster recognizes this node as a member and, if not, why (see <see cref="EngineStatus.Standing"/>). Unless the value
+    /// Gets, without waiting, whether the cluster recognizes this node as a member and, if not, why (see <see cref="EngineStatus.MembershipState"/>). Unless the value
     /// is "member", an eventually consistent read may return arbitrarily stale data, or no data.
     /// </summary>
-    public string Standing => Parts.View.Standing;
+    public string MembershipState => Parts.View.Standing;
+
+    /// <summary>The earlier name of <see cref="MembershipState"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string Standing => MembershipState;
 
     /// <summary>Gets the metrics of this node.</summary>
     public EngineMetrics Metrics => Parts.View.Metrics;

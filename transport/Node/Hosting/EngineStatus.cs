@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine;
@@ -7,7 +8,7 @@ namespace DEngine;
 /// </summary>
 public sealed record EngineStatus
 {
-    /// <summary>The value of <see cref="Standing"/> for a node that the cluster recognizes as a member.</summary>
+    /// <summary>The value of <see cref="MembershipState"/> for a node that the cluster recognizes as a member.</summary>
     public const string MemberStanding = "member";
 
     /// <summary>The node's numeric status values, one for each item of <see cref="NodeNumber.All"/>.</summary>
@@ -78,6 +79,10 @@ public sealed record EngineStatus
     /// the node does not count toward the quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all.
     /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
     /// </summary>
+    public string MembershipState => Standing;
+
+    /// <summary>The earlier name of <see cref="MembershipState"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public required string Standing { get; init; }
 
     /// <summary>
