@@ -3,7 +3,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Core.Tests.PropertyTests;
 
-/// <summary>One node that has lost data, among peers that the test plays at random.</summary>
+/// <summary>Tests one node that has lost data, among randomly simulated peers.</summary>
 public sealed class RecoveryPropertyTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Core.Tests.PropertyTests;
 
-/// <summary>The log in memory, configurations and state machines, with random input, against plain models.</summary>
+/// <summary>Compares the in-memory log, configurations and state machines with plain models, on random input.</summary>
 public sealed class StatePropertyTests
 {
     [Fact]

@@ -2,7 +2,7 @@ namespace DEngine.Core.Tests.PropertyTests;
 
 internal static class Thrown
 {
-    /// <summary>The exception of that type which an action throws; null: it throws none. Any other exception fails the test.</summary>
+    /// <summary>Returns the exception of this type that an action throws, or null if it throws none. Any other exception fails the test.</summary>
     public static TException? By<TException>(Action action)
         where TException : Exception
     {

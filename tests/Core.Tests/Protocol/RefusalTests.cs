@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>What callers of other releases make of a refusal.</summary>
+/// <summary>Tests how callers on other releases read a rejection.</summary>
 public sealed class RefusalTests
 {
     private static readonly Rejection Bound = new(CommandStatus.StorageFull, RejectionCause.EventBound)

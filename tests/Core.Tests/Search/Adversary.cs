@@ -2,12 +2,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>Draws the steps of one run. It looks at the cluster only to aim at steps that can happen.</summary>
+/// <summary>Generates the steps of one run. It inspects the cluster only to favor steps that are possible.</summary>
 internal sealed class Adversary(BareCluster cluster)
 {
     private DeterministicRandom _random = DeterministicRandom.For(cluster.Plan.Seed, 0);
 
-    /// <summary>The nodes that mostly hear each other for the time being. It makes the partitions that last, and an election takes several steps.</summary>
+    /// <summary>The nodes that can mostly reach each other for now. This creates lasting partitions, since an election takes several steps.</summary>
     private int _side = -1;
 
     public Step Next()
@@ -33,7 +33,7 @@ internal sealed class Adversary(BareCluster cluster)
         return step with { Node = parcel.To, Peer = parcel.From, Choice = _random.Chance(0.6) ? 0 : step.Choice };
     }
 
-    /// <summary>A read can only be stale in a term that has passed, so a follower that is left in one comes first.</summary>
+    /// <summary>A read can only be stale in a past term, so a follower that is still in one is preferred.</summary>
     private int DrawFollower()
     {
         static bool Follows(BareNode node) => !node.Raft.Leader.IsNone && !node.Raft.IsLeader;
@@ -45,10 +45,10 @@ internal sealed class Adversary(BareCluster cluster)
 
     private int Draw(int count) => (int)_random.Next(count);
 
-    /// <summary>All nodes but none, one or two.</summary>
+    /// <summary>Picks a group of all nodes except at most two.</summary>
     private int DrawGroup() => _random.Chance(0.2) ? -1 : ~(1 << Draw(cluster.Nodes.Count)) & ~(cluster.Nodes.Count > 3 ? 1 << Draw(cluster.Nodes.Count) : 0);
 
-    /// <summary>Any node, if none fits.</summary>
+    /// <summary>Picks a node that matches, or any node if none does.</summary>
     private int DrawNode(Func<BareNode, int, bool> fits)
     {
         int first = Draw(cluster.Nodes.Count);

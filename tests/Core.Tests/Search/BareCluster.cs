@@ -11,16 +11,16 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>A message that is under way, with what its sender has said of its directory.</summary>
+/// <summary>An in-flight message, with its sender's directory stamp.</summary>
 internal sealed record Parcel(int From, int To, MessageKind Kind, object Message, Entry[] Entries, int Bytes, DirectoryStamp Sender);
 
-/// <summary>Bare nodes that do nothing by themselves. It carries out the adversary's steps, and checks the properties after every input of a node.</summary>
+/// <summary>A cluster of passive bare nodes. It executes the adversary's steps, and checks the properties after every input to a node.</summary>
 internal sealed class BareCluster
 {
     /// <summary>A value of <see cref="Steps"/> that lies after the end of every stall.</summary>
     public const int Healed = int.MaxValue;
 
-    /// <summary>The oldest message is lost beyond so many.</summary>
+    /// <summary>The most messages in flight. Beyond this, the oldest one is dropped.</summary>
     private const int MailMax = 60;
 
     private readonly BareNode[] _nodes;
@@ -33,11 +33,11 @@ internal sealed class BareCluster
     private int _proposals;
     private int _inputs;
 
-    /// <summary>The commit with which the disks were last compared; null: a disk has changed since.</summary>
+    /// <summary>The commit position that the disks were last checked against, or null if a disk has changed since.</summary>
     private LogPosition? _disksCheckedAt;
 
-    /// <param name="plan">Of the run.</param>
-    /// <param name="story">Gets a line for each input; null: none is kept.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="story">Receives a trace line for each input, or null to keep no trace.</param>
     public BareCluster(SearchPlan plan, List<string>? story)
     {
         (Plan, _losses) = (plan, new LossBudget(SetOf(plan.Founders.Voters)));
@@ -87,7 +87,7 @@ internal sealed class BareCluster
         else if (step.Kind == StepKind.Exchange) Exchange(step);
         else if (Input(step, _nodes[step.Node])) AfterInput(step.Node, step.EndsPass);
 
-        // Most requests for a read arrive at once, also across a partition: a leader that is cut off soon steps down.
+        // Most read requests arrive immediately, even across a partition, because a leader that is cut off soon steps down.
         if (step is { Kind: StepKind.Read, Choice: < 12 } && _mail.Count > mail && _mail[^1] is { Message: ReadIndexRequest } request)
         {
             _mail.Remove(request);
@@ -100,7 +100,7 @@ internal sealed class BareCluster
         return true;
     }
 
-    /// <summary>Ends all stalls for good. The story ends here too, because the rest is long and has no choices.</summary>
+    /// <summary>Ends all stalls permanently. The trace ends here too, because the rest is long and has no choices.</summary>
     public void Heal()
     {
         _story?.Add("all faults end");
@@ -253,7 +253,7 @@ internal sealed class BareCluster
         node.FinishSnapshotJob();
     }
 
-    /// <summary>In a round each disk of the group finishes its work unless it is stalled, and then the messages arrive that are under way within the group.</summary>
+    /// <summary>Runs rounds in which the group's disks finish their work unless stalled, and then the messages within the group are delivered.</summary>
     private void Exchange(Step step)
     {
         for (int round = 0; round <= step.Choice; round++)

@@ -30,7 +30,7 @@ internal sealed class BareDisk(NodeIdentity identity)
 
     public long Committed { get; private set; }
 
-    /// <summary>It has lost a tail, or has taken the place of another directory.</summary>
+    /// <summary>Whether this directory has lost a log tail, or has replaced a wiped one.</summary>
     public bool HasLostData { get; set; }
 
     /// <summary>The last entry that was committed, and was here, when a tail was lost.</summary>
@@ -41,12 +41,12 @@ internal sealed class BareDisk(NodeIdentity identity)
     /// <summary>Where the log would end after a restart.</summary>
     public LogPosition Last => LogGoesOn ? Entries[^1].Position : Snapshot?.Id.Last ?? LogPosition.Origin;
 
-    /// <summary>The entries follow on the snapshot. Otherwise a restart discards them.</summary>
+    /// <summary>Whether the entries continue from the snapshot. Otherwise a restart discards them.</summary>
     private bool LogGoesOn => Entries.Count > 0 && (Snapshot is not { Id.Last: var last } || Entries[0].Index == last.Index + 1 || HasEntry(last));
 
     public bool Holds(LogPosition position) => position.Index <= (Snapshot?.Id.Last.Index ?? 0) || (LogGoesOn && HasEntry(position));
 
-    /// <summary>The configuration that a restart would find; null: the directory belongs to no cluster yet.</summary>
+    /// <summary>The configuration that a restart would find, or null if the directory belongs to no cluster yet.</summary>
     public Membership? FindMembers()
     {
         long covered = Snapshot?.Id.Last.Index ?? 0;
@@ -63,8 +63,8 @@ internal sealed class BareDisk(NodeIdentity identity)
         return new DirectoryStamp(identity, _life, HistoryId.None, _past);
     }
 
-    /// <param name="batch">The oldest write under way.</param>
-    /// <param name="entries">So many of its entries reach the disk.</param>
+    /// <param name="batch">The oldest pending write.</param>
+    /// <param name="entries">How many of its entries reach the disk.</param>
     public void Write(PersistBatch batch, int entries)
     {
         HardState = batch.HardState ?? HardState;
@@ -74,7 +74,7 @@ internal sealed class BareDisk(NodeIdentity identity)
         if (entries == batch.EntryCount) (Recovery, Committed) = (batch.Recovery ?? Recovery, Math.Max(Committed, batch.Committed));
     }
 
-    /// <summary>A memory-first log syncs votes and configurations at once, so only the entries behind the last configuration can be lost.</summary>
+    /// <summary>A memory-first log syncs votes and configurations immediately, so only the entries after the last configuration can be lost.</summary>
     public void LoseTail(int entries, LogPosition committed)
     {
         (HasLostData, Owed) = (true, Holds(committed) ? committed : Owed);

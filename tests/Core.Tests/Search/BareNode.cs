@@ -12,7 +12,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>One life of a <see cref="RaftNode"/>, in the least loop that keeps the order of <see cref="Effects"/>. Writes and snapshot jobs wait for the adversary.</summary>
+/// <summary>
+/// One incarnation of a <see cref="RaftNode"/>, in a minimal loop that preserves the order of <see cref="Effects"/>.
+/// Writes and snapshot jobs wait for the adversary.
+/// </summary>
 internal sealed class BareNode : INetwork
 {
     public const int SnapshotBytes = 64;
@@ -58,7 +61,7 @@ internal sealed class BareNode : INetwork
 
     public bool IsWriting => _writes.Count > 0;
 
-    /// <summary>What the thread of the snapshots does next; null: nothing.</summary>
+    /// <summary>The snapshot thread's next job, or null if it has none.</summary>
     public string? NextJob => _jobs.TryPeek(out (string Name, Action) job) ? job.Name : null;
 
     public bool CanFinishWrite => IsWriting && _cluster.Steps >= _diskResumesAt;
@@ -71,7 +74,7 @@ internal sealed class BareNode : INetwork
 
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => _cluster.Post(this, target, frame);
 
-    /// <summary>The request's id is the index that its answer has to reach.</summary>
+    /// <summary>Asks the leader for a read index. The request's id is the index that the response must reach.</summary>
     public void AskForRead(long committed) => _sender.Send(Raft.Leader, Raft.NewReadRequest((ulong)committed, ReadConsistency.Linearizable));
 
     public void OnReadRequest(NodeId from, in ReadIndexRequest request)
@@ -89,13 +92,13 @@ internal sealed class BareNode : INetwork
 
     public void FinishSnapshotJob() => _jobs.Dequeue().Run();
 
-    /// <summary>The power fails. The writes under way reach the disk in order, up to so many entries; a write without entries counts as one.</summary>
+    /// <summary>Simulates a power failure. Pending writes reach the disk in order, up to this many entries. An empty write counts as one.</summary>
     public void CutPower(int entries)
     {
         for (; entries > 0 && _writes.TryDequeue(out PersistBatch? batch); entries -= Math.Max(1, batch.EntryCount)) Disk.Write(batch, Math.Min(entries, batch.EntryCount));
     }
 
-    /// <returns>False: nothing new has been applied.</returns>
+    /// <returns>False if nothing new has been applied.</returns>
     public bool BeginSnapshot()
     {
         if (_applied.Index <= Raft.Snapshot.Last.Index) return false;
@@ -164,7 +167,7 @@ internal sealed class BareNode : INetwork
         }
     }
 
-    /// <summary>A snapshot is durable before the node hears of that, and the power may fail in between.</summary>
+    /// <summary>A snapshot becomes durable before the node is notified, and the power may fail in between.</summary>
     private void Save(Image image)
     {
         Disk.Snapshots.Add(image);

@@ -6,7 +6,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>What must hold of the disks, so that the paper's properties survive any crash and any election that could follow. It finds a fault before its harm shows.</summary>
+/// <summary>
+/// Checks the conditions on the disks that let the paper's properties survive any later crash or election. This finds a bug before it does harm.
+/// </summary>
 internal static class DiskProperties
 {
     /// <summary>Figure 2: state is updated on stable storage before a node responds.</summary>
@@ -43,13 +45,13 @@ internal static class DiskProperties
         return IsMajority(Array.FindAll(all, member => member.IsVoter)) && (!members.IsJoint || IsMajority(Array.FindAll(all, member => member.WasVoter)));
     }
 
-    /// <summary>A node counts itself by what it takes for durable. One that counts again after a lost tail has got back what was committed of that.</summary>
+    /// <summary>Checks that what a node considers durable is on its disk, and that a recovered node has regained the committed entries it lost.</summary>
     public static void CheckOwnWord(BareNode node)
     {
         (RaftNode raft, BareDisk disk) = (node.Raft, node.Disk);
         LogPosition durable = raft.DurableIndex >= raft.Log.FirstIndex ? raft.Log[raft.DurableIndex].Position : LogPosition.Origin;
 
-        // A received snapshot replaces a diverging log on the disk before the node hears of that.
+        // A received snapshot replaces a diverging log on the disk before the node is notified.
         bool isReplaced = disk.Snapshot is { } snapshot && snapshot.Id.Last.Term > durable.Term;
         if (!isReplaced && !disk.Holds(durable)) throw new PropertyException($"durability: {raft} takes {durable} for durable");
         if (!raft.IsRecovering && !disk.Holds(disk.Owed)) throw new PropertyException($"recovery: {raft} counts again, and lacks {disk.Owed}");

@@ -56,7 +56,7 @@ internal static class Liveness
     private static bool MayNeedOperator(BareCluster cluster) =>
         cluster.Nodes.Any(node => node.Disk.HasLostData && (cluster.Properties.Committed.Index == 0 || !cluster.Plan.Witness.IsNone));
 
-    /// <summary>No membership change or transfer is pending, and every healthy member follows the leader and has committed its whole log.</summary>
+    /// <summary>No membership change or transfer is pending, and every healthy member follows the leader and has committed its entire log.</summary>
     private static bool HasConverged(BareCluster cluster, RaftNode leader) =>
         leader.CommitIndex == leader.Log.LastIndex && !leader.Membership.IsJoint && leader.TransferTarget.IsNone
         && cluster.Nodes.All(node => !IsHealthyMember(node, leader.Membership)

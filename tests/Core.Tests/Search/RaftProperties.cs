@@ -8,23 +8,23 @@ namespace DEngine.Core.Tests.Search;
 
 internal sealed class PropertyException(string message) : Exception(message);
 
-/// <summary>The five properties of the paper's figure 3, and that no read is stale. It looks only at the roles, logs and commit indexes of the nodes.</summary>
+/// <summary>Checks the five properties of the paper's figure 3, and that no read is stale. It inspects only roles, logs and commit indexes.</summary>
 internal sealed class RaftProperties
 {
     private readonly Dictionary<long, (RaftNode Node, LogPosition Last)> _leaders = [];
     private readonly Dictionary<LogPosition, (long PreviousTerm, ulong Content)> _entries = [];
 
-    /// <summary>By index, from 1: the entry, the digest of the state after it, and the term in which a node first applied it.</summary>
+    /// <summary>For each index from 1, the entry, the state digest after it, and the term in which a node first applied it.</summary>
     private readonly List<(LogPosition Position, ulong Digest, long Term)> _applied = [];
 
-    /// <summary>Of each life of a node, the end of its log when that was last checked.</summary>
+    /// <summary>For each incarnation of a node, the end of its log at the last check.</summary>
     private readonly Dictionary<RaftNode, LogPosition> _checked = [];
 
     /// <summary>The configurations that have been applied, in log order.</summary>
     private readonly List<Entry> _configurations = [];
     private long _committedByLeaders;
 
-    /// <summary>A client may have been told of every entry up to here.</summary>
+    /// <summary>The last entry that may have been acknowledged to a client.</summary>
     public LogPosition Committed => _applied.Count == 0 ? LogPosition.Origin : _applied[^1].Position;
 
     /// <summary>The latest term in which a node has been elected.</summary>
@@ -37,7 +37,7 @@ internal sealed class RaftProperties
         return digest;
     }
 
-    /// <summary>A leader lets a read be served from an index on.</summary>
+    /// <summary>Checks the index at which a leader allows a read to be served.</summary>
     public static void OnRead(RaftNode node, long index, long committedBefore)
     {
         if (index < committedBefore) throw new PropertyException($"stale read: {node} serves it at {index}, and {committedBefore} was applied before it arrived");
@@ -69,7 +69,7 @@ internal sealed class RaftProperties
             throw new PropertyException($"configuration: {node} installs a snapshot of {restored} with {image.Members}, but the log has {committed} there");
     }
 
-    /// <summary>After an input of a node.</summary>
+    /// <summary>Checks a node's log. Call after each of its inputs.</summary>
     public void CheckLog(RaftNode node)
     {
         RaftLog log = node.Log;
@@ -89,7 +89,7 @@ internal sealed class RaftProperties
         }
     }
 
-    /// <summary>After an input of any node.</summary>
+    /// <summary>Checks the leader properties. Call after an input to any node.</summary>
     public void CheckLeader(RaftNode node)
     {
         if (!node.IsLeader) return;

@@ -7,7 +7,7 @@ internal static class RaftSearch
 
     /// <param name="seed">Decides the plan and the steps.</param>
     /// <param name="reached">The rare states that a passing run has reached.</param>
-    /// <returns>The failure, with the inputs that are left after shrinking; null: all properties hold.</returns>
+    /// <returns>The failure with the inputs that remain after shrinking, or null if all properties hold.</returns>
     public static string? Run(ulong seed, out RareStates reached)
     {
         (var plan, List<Step> steps) = (new SearchPlan(seed), new(Steps));
@@ -22,7 +22,7 @@ internal static class RaftSearch
         return $"Seed {seed} fails after {steps.Count} steps: {detail}\n{plan}\n  {string.Join("\n  ", story)}\nRepeat it: make search SEED={seed} RUNS=1";
     }
 
-    /// <summary>Only the steps in which something happens count. A step is noted before it is taken, because it may fail.</summary>
+    /// <summary>Generates and runs steps, counting only those with an effect. A step is recorded before it runs, because it may fail.</summary>
     private static void Draw(BareCluster cluster, List<Step> steps)
     {
         var adversary = new Adversary(cluster);
@@ -35,7 +35,7 @@ internal static class RaftSearch
         Liveness.Check(cluster);
     }
 
-    /// <summary>A broken invariant of the node counts too, and so does any other exception.</summary>
+    /// <summary>Replays the steps and returns the failure. A violated node invariant or any other exception counts as one too.</summary>
     private static Exception? Replay(SearchPlan plan, List<Step> steps, List<string>? story = null) => Record.Exception(() =>
     {
         var cluster = new BareCluster(plan, story);
@@ -45,7 +45,7 @@ internal static class RaftSearch
 
     private static string KindOf(Exception failure) => failure is PropertyException ? failure.Message.Split(':')[0] : $"{failure.GetType()} {failure.TargetSite}";
 
-    /// <summary>Leaves out ever shorter stretches of steps, and makes the others plainer, for as long as the run fails in the same way.</summary>
+    /// <summary>Removes ever shorter ranges of steps and simplifies the rest, as long as the run fails in the same way.</summary>
     private static List<Step> Shrink(SearchPlan plan, List<Step> steps, string kind)
     {
         bool Takes(List<Step> tried)

@@ -1,6 +1,6 @@
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>States in which bugs hide, and which only some runs reach. The search must reach each of them, or a change to it has made it weaker.</summary>
+/// <summary>Bug-prone states that only some runs reach. If the search no longer reaches one of them, a change has weakened it.</summary>
 [Flags]
 internal enum RareStates
 {

@@ -53,10 +53,10 @@ internal sealed class SearchPlan
     /// <summary>The cluster has formed before the first step.</summary>
     public bool IsFormed { get; }
 
-    /// <summary>All clocks move together, so leases must hold. Otherwise each clock moves only when the adversary says so.</summary>
+    /// <summary>Whether all clocks move together, so that leases must hold. Otherwise each clock moves only when the adversary advances it.</summary>
     public bool HasOneClock { get; }
 
-    /// <summary>Every third start is one of release 0.5.0, which knows no endorsement.</summary>
+    /// <summary>Whether every third startup behaves like release 0.5.0, which does not support endorsements.</summary>
     public bool HasRelease5 { get; }
 
     /// <summary>The node that is a witness whenever it is a member, or none.</summary>

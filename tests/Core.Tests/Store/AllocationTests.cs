@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Bytes allocated, which do not depend on the machine. Each budget is what has to be kept, and nothing beside it.</summary>
+/// <summary>Tests allocated bytes, which do not depend on the machine. Each budget covers what has to be kept and nothing more.</summary>
 public sealed class AllocationTests
 {
     private const int Keys = 10_000;
@@ -22,7 +22,7 @@ public sealed class AllocationTests
     /// <summary>A record (96), and the copy of its key and value (40).</summary>
     private const int GivenByAGet = 136;
 
-    /// <summary>The notes of what up to eight puts of a run have replaced in published leaves.</summary>
+    /// <summary>The records of what up to eight puts of a run have replaced in published leaves.</summary>
     private const int Noted = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>
@@ -85,7 +85,7 @@ public sealed class AllocationTests
         {
             _applier.Publish();
 
-            // Where the runtime collects garbage meanwhile it counts a little more.
+            // A garbage collection during the measurement inflates the count slightly.
             least = Math.Min(least, AllocatedOnce(() => ApplyAll(entries.AsSpan((Rounds * run) + 64, Rounds))));
         }
 

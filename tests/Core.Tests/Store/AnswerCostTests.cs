@@ -4,7 +4,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>What spares work in a read or a write changes no result.</summary>
+/// <summary>Tests that the optimizations in reads and writes change no result.</summary>
 public sealed class AnswerCostTests
 {
     private readonly StoreDriver _store = new();
@@ -101,7 +101,7 @@ public sealed class AnswerCostTests
         }
     }
 
-    /// <summary>The model lists the writes of every run that a transaction may have, and compares each with each.</summary>
+    /// <summary>The model lists the writes of every possible execution of a transaction, and compares them pairwise.</summary>
     [Fact]
     public void A_transaction_is_refused_just_if_one_of_its_runs_would_change_a_key_twice()
     {

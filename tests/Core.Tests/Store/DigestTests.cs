@@ -30,8 +30,8 @@ public sealed class DigestTests
     }
 
     /// <summary>
-    /// Nodes of two versions that compute it differently would stop each other, and a snapshot carries it on: a change of this number is a change of the wire
-    /// format and of the snapshot's.
+    /// Nodes of two versions that computed the digest differently would stop each other, and snapshots contain it. So changing this number changes both
+    /// the wire format and the snapshot format.
     /// </summary>
     [Fact]
     public void The_digest_of_given_entries_is_the_same_in_every_version()
@@ -61,7 +61,7 @@ public sealed class DigestTests
         }
     }
 
-    /// <summary>The reply is no witness here: a put answers with its revision, whatever it has done.</summary>
+    /// <summary>The reply cannot reveal the difference here, because a put returns its revision whatever its effect was.</summary>
     [Fact]
     public void Another_effect_of_the_same_entry_gives_another_digest()
     {
@@ -91,7 +91,7 @@ public sealed class DigestTests
         Assert.NotEqual(one.Applier.Digest, other.Applier.Digest);
     }
 
-    /// <summary>Whatever has happened to it, the sum that is kept up to date is that of the records that are there.</summary>
+    /// <summary>After any sequence of changes, the incrementally updated sum equals the sum over the current records.</summary>
     [Property(MaxTest = 60)]
     public Property The_digest_of_a_store_is_that_of_its_records_alone() => Prop.ForAll(
         ArbMap.Default.ArbFor<DoNotSize<ulong>>(), Gen.Choose(0, 400).ToArbitrary(), (seed, count) =>
@@ -179,7 +179,7 @@ public sealed class DigestTests
         Assert.False(digests.TryGet(4096, out _));
     }
 
-    /// <summary>A bit of a record turns over, as in faulty memory.</summary>
+    /// <summary>Flips a bit in a record, as faulty memory would.</summary>
     private static void Turn(KeyValueStore store, string key) => StoreMemory.FlipBit(store, System.Text.Encoding.UTF8.GetBytes(key));
 
     private static List<byte[]> Pieces(KeyValueStore store)
@@ -207,7 +207,7 @@ public sealed class DigestTests
         return bytes;
     }
 
-    /// <summary>Answers otherwise than <see cref="RecordingStateMachine"/>.</summary>
+    /// <summary>Replies differently from <see cref="RecordingStateMachine"/>.</summary>
     private sealed class Answering : IStateMachine
     {
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write("another"u8);

@@ -43,7 +43,7 @@ public sealed class KeyValueCodecTests
         Assert.False(KeyValueCommand.TryRead([0, 1], out _));
     }
 
-    /// <summary>The layout is in logs and snapshots: a change of it is a new operation number, never an edit of these bytes.</summary>
+    /// <summary>These layouts are stored in logs and snapshots. A change needs a new operation number, never an edit of these bytes.</summary>
     [Fact]
     public void The_layouts_are_fixed()
     {
@@ -136,7 +136,7 @@ public sealed class KeyValueCodecTests
         return (from key in bytes from expected in bytes from value in bytes select (key, expected, value)).ToArbitrary();
     }
 
-    /// <summary>Bytes that often look like something: small numbers where lengths and operations are read.</summary>
+    /// <summary>Generates bytes that often parse, by favoring small numbers that are plausible as lengths and operations.</summary>
     private static Arbitrary<byte[]> RandomBytes()
     {
         Gen<byte> likely = Gen.Frequency((4, Gen.Constant((byte)0)), (4, Gen.Choose(0, 3).Select(n => (byte)n)), (1, Gen.Choose(0, 255).Select(n => (byte)n)));

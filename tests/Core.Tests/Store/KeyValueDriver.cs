@@ -36,7 +36,7 @@ internal sealed class KeyValueDriver
         return Store.View();
     }
 
-    /// <summary>Key number n in a small alphabet of bytes: many prefixes of one another, and both signs of a signed byte.</summary>
+    /// <summary>The nth key over a small alphabet. Many keys are prefixes of one another, and bytes with and without the sign bit occur.</summary>
     internal static byte[] Key(long number)
     {
         ReadOnlySpan<byte> alphabet = [0x00, 0x01, 0x7F, 0x80, 0xFF];

@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>The store as a sentence: a sorted dictionary, with nothing clever about it.</summary>
+/// <summary>A reference model of the store: a plain sorted dictionary.</summary>
 internal sealed class KeyValueModel
 {
     private readonly SortedDictionary<byte[], Row> _rows;

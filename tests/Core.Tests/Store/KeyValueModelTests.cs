@@ -9,7 +9,7 @@ namespace DEngine.Core.Tests.StateMachine;
 
 public sealed class KeyValueModelTests
 {
-    /// <summary>Few keys: splits and merges of one or two levels; many keys: three levels. Heavy deleting empties the tree again and again.</summary>
+    /// <summary>Few keys cause splits and merges on one or two levels, and many keys on three. Heavy deletion empties the tree repeatedly.</summary>
     [Theory]
     [InlineData(1, 40, 3_000, 35, 4)]
     [InlineData(2, 400, 12_000, 45, 10)]

@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine.Sessions;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Pieces whose checksum is right and which no node writes. The simulator has none, for it runs one version.</summary>
+/// <summary>Tests pieces with a valid checksum that no node writes. The simulator produces none, because it runs one version.</summary>
 public sealed class MalformedSnapshotTests
 {
     [Theory]

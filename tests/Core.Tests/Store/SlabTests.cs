@@ -10,7 +10,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>Memory follows the live data: neither a few survivors nor a caller that keeps an entry hold on to whole slabs.</summary>
+/// <summary>Memory use follows the live data. Neither a few surviving rows nor a caller that keeps an entry pins entire slabs.</summary>
 [Trait("Size", "Medium")]
 public sealed class SlabTests
 {
@@ -132,7 +132,7 @@ public sealed class SlabTests
 
     private static byte[] ArrayOf(ReadOnlyMemory<byte> bytes) => MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> segment) ? segment.Array! : [];
 
-    /// <summary>The store is never at rest here, so cleaning has to keep up by itself. The last slab is left out, for it is cleaned only when it is full.</summary>
+    /// <summary>The store is never idle here, so cleaning must keep up on its own. The last slab is excluded, since it is cleaned only when full.</summary>
     private static void CompactAndAssertBounds(StoreDriver store, int nodeSlots)
     {
         const int RowOverheadBytes = 24, PendingBytes = 8 << 10, SlabBytesLeast = 2 << 10;

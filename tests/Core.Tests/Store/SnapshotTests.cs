@@ -12,7 +12,7 @@ namespace DEngine.Core.Tests.StateMachine;
 public sealed class SnapshotTests
 {
     /// <summary>
-    /// Everything replicated comes back as it was when it was captured, whatever was applied after that; and goes on in the same way.
+    /// All replicated state is restored as it was captured, whatever was applied afterwards, and then evolves in the same way.
     /// </summary>
     [Property(MaxTest = 60)]
     public Property What_is_restored_is_what_was_captured_and_goes_on_alike() => Prop.ForAll(
@@ -59,7 +59,7 @@ public sealed class SnapshotTests
         Assert.All(pieces, piece => Assert.InRange(piece.Piece.Length, 1, 66_000));
     }
 
-    /// <summary>A byte of a remembered reply: the sessions can be read all the same.</summary>
+    /// <summary>Corrupts a byte of a remembered reply, so that the sessions still parse.</summary>
     [Fact]
     public void Sessions_that_are_not_what_was_written_are_refused()
     {

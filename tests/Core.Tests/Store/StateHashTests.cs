@@ -5,7 +5,7 @@ namespace DEngine.Core.Tests.StateMachine;
 
 public sealed class StateHashTests
 {
-    /// <summary>Of every length up to some stripes: whichever bit turns over, the digest is another one, and no two are alike.</summary>
+    /// <summary>For every length up to a few stripes, each flipped bit gives a distinct digest.</summary>
     [Fact]
     public void Every_bit_of_a_string_counts()
     {
@@ -30,7 +30,7 @@ public sealed class StateHashTests
         for (int cut = 1; cut < 100; cut++) Assert.NotEqual(Of(bytes), Of(bytes.AsSpan(0, cut), bytes.AsSpan(cut)));
     }
 
-    /// <summary>It is in snapshots and compared between machines: a change of these is a change of the formats.</summary>
+    /// <summary>Digests are stored in snapshots and compared between machines, so changing these values changes the formats.</summary>
     [Fact]
     public void The_digest_of_given_bytes_is_the_same_everywhere()
     {

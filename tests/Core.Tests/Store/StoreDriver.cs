@@ -6,7 +6,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>A store at feature level 0.2, with small tree nodes and snapshot pieces. Each command is published at once.</summary>
+/// <summary>A store at feature level 0.2, with small tree nodes and snapshot pieces. Each command is published immediately.</summary>
 internal sealed class StoreDriver
 {
     private readonly NodeFill _fill;
@@ -49,7 +49,7 @@ internal sealed class StoreDriver
         return outcome.ToResult(QueryReader.Execute(Root, new StoreQuery.Ranges(outcome.Reads)).Pages);
     }
 
-    /// <summary>Lets time pass under the leader of <see cref="Term"/>, which then ends what has expired.</summary>
+    /// <summary>Advances time under the leader of <see cref="Term"/>, which then removes whatever has expired.</summary>
     public void Pass(double seconds, long quota = 0)
     {
         Time += TimeSpan.FromSeconds(seconds);
@@ -61,7 +61,7 @@ internal sealed class StoreDriver
     public string Keys(KeyRange? keys = null, RangeOptions? options = null) =>
         string.Join(' ', Ask(keys ?? KeyRange.All, options).Pages[0].Entries.Select(entry => entry.KeyText));
 
-    /// <summary>Goes on with a store that is restored from a capture.</summary>
+    /// <summary>Replaces the store with one that is restored from a capture.</summary>
     public void Reload(IStateCapture? capture = null)
     {
         KeyValueStore restored = NewStore();

@@ -10,7 +10,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>A leader under more work for the store than one entry, or one pass, does.</summary>
+/// <summary>Tests a leader whose store has more work than one entry or one pass can do.</summary>
 [Trait("Size", "Medium")]
 public sealed class StoreLoadTests
 {

@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>The revision at a time, and the time of a revision, as a replica tells them from its log (L6).</summary>
+/// <summary>Tests the revision at a time, and the time of a revision, as a replica derives them from its log (L6).</summary>
 public sealed class TimelineTests
 {
     private const long Start = 1_893_456_000_000, Second = 1000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour;

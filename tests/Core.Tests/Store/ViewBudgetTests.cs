@@ -5,7 +5,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>Slow readers cannot fill a node, and those that cost little are left alone. The store has about a megabyte of data.</summary>
+/// <summary>Slow readers cannot exhaust a node's memory, and cheap ones are left alone. The store has about a megabyte of data.</summary>
 public sealed class ViewBudgetTests
 {
     private const int Keys = 1000, DataBytes = Keys * 1000;

@@ -4,7 +4,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>A watch pays for its own keys, and searching for them loses nothing.</summary>
+/// <summary>The cost of a watch depends only on its own keys, and searching for them misses no event.</summary>
 [Trait("Size", "Medium")]
 public sealed class WatchCostTests
 {
@@ -113,7 +113,7 @@ public sealed class WatchCostTests
         }
     }
 
-    /// <summary>Ten times as many keys of others may cost a few more steps of a binary search.</summary>
+    /// <summary>Asserts that ten times as many unrelated keys cost at most a few more steps of a binary search.</summary>
     private static void AssertFlat(Func<int, (StoreDriver Store, long From)> historyOf)
     {
         ((StoreDriver Store, long From) few, (StoreDriver Store, long From) many) = (historyOf(4000), historyOf(40_000));

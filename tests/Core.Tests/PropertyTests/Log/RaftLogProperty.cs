@@ -8,7 +8,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Core.Tests.PropertyTests.Log;
 
-/// <summary>The log in memory against a list; and how a start joins it with any snapshot.</summary>
+/// <summary>Compares the in-memory log with a plain list, and checks how startup joins the log with an arbitrary snapshot.</summary>
 internal static class RaftLogProperty
 {
     private static readonly byte[] Payloads = new byte[4];
@@ -66,7 +66,10 @@ internal static class RaftLogProperty
         Holds(rest.SequenceEqual([.. first, .. second]));
     }
 
-    /// <summary>Entries count if they have the snapshot's last one, or can follow it. A gap between the two is damage, unless damage is known.</summary>
+    /// <summary>
+    /// Entries are kept if they include the snapshot's last entry or can follow it. A gap between the snapshot and the entries is rejected as
+    /// corruption, unless the log is already known to be incomplete.
+    /// </summary>
     private static void Join(TestDice dice, List<Entry> entries)
     {
         LogPosition first = entries[0].Position, near = dice.Chance(0.6) ? first : dice.Among(entries).Position;

@@ -7,7 +7,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Core.Tests.PropertyTests.Members;
 
-/// <summary>Drawn configurations against plain lists: what they answer, when two are equal, their bytes with and without damage, and their history.</summary>
+/// <summary>Compares random configurations with plain lists: queries, equality, encoding with and without corruption, and history.</summary>
 internal static class MembershipProperty
 {
     private const int Rounds = 8;
@@ -39,7 +39,7 @@ internal static class MembershipProperty
             Expect(built.IsAlone(node) == list.IsQuorum(voter => voter == node), $"is wrong about {node} as a quorum", list);
         }
 
-        // A member that has not been heard from knows the first level.
+        // A member that has not been heard from is assumed to support only the first feature level.
         int level =
             list.Members.Select(member => member.Incarnation.IsNone ? FeatureLevel.First : member.Incarnation.Level).Append(FeatureLevel.Newest).Min().Value;
         Expect(Membership.LevelOf(built.Members).Value == level, "has another level than all members know", list);
@@ -62,7 +62,7 @@ internal static class MembershipProperty
         Expect(!left.Equals(null), "is equal to nothing", list);
     }
 
-    /// <summary>Each configuration has one encoding: so what is read must be sound, and give these bytes.</summary>
+    /// <summary>Each configuration has exactly one encoding, so a decoded configuration must be valid and must encode to the same bytes.</summary>
     private static void JudgeBytes(byte[] bytes, bool? isSound)
     {
         PlainMembers? read = MembershipFormat.TryRead(bytes) is { } membership ? PlainMembers.Of(membership) : null;
@@ -72,7 +72,7 @@ internal static class MembershipProperty
         if (MembershipFormat.LevelOf(bytes).Value != level) throw new XunitException($"the level of {Convert.ToHexString(bytes)} is misread");
     }
 
-    /// <summary>Differs in one thing at most, and may be impossible.</summary>
+    /// <summary>Returns a configuration that differs in at most one respect, and may be invalid.</summary>
     private static PlainMembers Vary(PlainMembers list, TestDice dice)
     {
         Member[] members = [.. list.Members];
@@ -108,7 +108,7 @@ internal static class MembershipProperty
         return bytes;
     }
 
-    /// <summary>A log of configurations, each of which is known by its branch, grows, is cut, compacted and replaced by a snapshot.</summary>
+    /// <summary>Appends to, truncates and compacts a log of configurations, and replaces it with a snapshot. Branch ids identify them.</summary>
     private static void TryHistory(TestDice dice)
     {
         long start = dice.Below(2), last = start;

@@ -6,7 +6,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Core.Tests.PropertyTests.Members;
 
-/// <summary>A configuration as plain lists, which may be an impossible one. Its bytes are written from the documented layout.</summary>
+/// <summary>A configuration as plain lists, possibly an invalid one. Its encoding follows the documented layout.</summary>
 internal sealed record PlainMembers(Member[] Members, HistoryId History, FeatureLevel Level, AcceptedLoss[] Losses, NodeId[] Removed, bool IsInitial = false)
 {
     public const int NodesMax = 6;
@@ -27,7 +27,7 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
     public static PlainMembers Of(Membership membership) =>
         new([.. membership.Members], membership.History, membership.Level, [.. membership.Losses.All], [.. membership.Removed], membership.IsInitial);
 
-    /// <summary>A sound one.</summary>
+    /// <summary>Generates a valid configuration.</summary>
     public static PlainMembers Draw(TestDice dice)
     {
         int roles = dice.OneOf(2, 5);
@@ -55,7 +55,7 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
 
     public bool HasQuorumsOf(PlainMembers other) => Voters.SequenceEqual(other.Voters) && OldVoters.SequenceEqual(other.OldVoters);
 
-    /// <summary>What is known of the programs is left out, as <see cref="Incarnation"/> does.</summary>
+    /// <summary>Compares two configurations. Like <see cref="Incarnation"/>, it ignores what is known about the members' binaries.</summary>
     public bool IsSameAs(PlainMembers other) =>
         (History, Level, IsInitial) == (other.History, other.Level, other.IsInitial) && Members.SequenceEqual(other.Members)
         && Losses.SequenceEqual(other.Losses) && Removed.SequenceEqual(other.Removed);

@@ -12,8 +12,8 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A leader has peers that recover, again and again, are abandoned, or are witnesses. It must count just those whose word counts (Y1, Y6), record the loss that
-/// its voters have accepted (Y7), and rely on a witness just while the servers are a heartbeat behind (W2).
+/// Runs a leader whose peers recover repeatedly, are abandoned, or are witnesses. It must count exactly the peers that may count toward a quorum
+/// (Y1, Y6), record the loss its voters accepted (Y7), and rely on a witness only while the servers lag by a heartbeat (W2).
 /// </summary>
 internal sealed class CountingProperty
 {
@@ -165,7 +165,7 @@ internal sealed class CountingProperty
 
         public long Match { get; set; }
 
-        /// <summary>The number of its recovery; 0: it is in none.</summary>
+        /// <summary>The id of the peer's current recovery, or 0 if it is not recovering.</summary>
         public ulong Recovery { get; set; }
 
         public LogPosition Target { get; set; }

@@ -8,13 +8,13 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>What a node can read of its log, and what it therefore knows of the entry before another (Y5).</summary>
+/// <summary>The readable parts of a node's corrupt log, which determine the entries whose predecessor the node knows (Y5).</summary>
 /// <param name="Path">The log up to its first gap.</param>
-/// <param name="SnapshotIndex">Up to here it has only the last position.</param>
-/// <param name="Pieces">What else it can read.</param>
+/// <param name="SnapshotIndex">The last index of the snapshot. Up to this index, the node has only the last position.</param>
+/// <param name="Pieces">The other readable runs of entries.</param>
 internal sealed record DamagedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pieces)
 {
-    /// <summary>Most of it is of one path, which nodes share.</summary>
+    /// <summary>Generates a log, mostly from one path that the nodes share.</summary>
     public static DamagedLog Draw(TestDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
     {
         Entry[] path = dice.Chance(0.75) ? common[..(dice.Chance(0.3) ? lengthMax : dice.Between(0, lengthMax))] : tree.DrawPath();
@@ -26,15 +26,15 @@ internal sealed record DamagedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pie
 
     public bool Contains(LogPosition position) => position.Index >= SnapshotIndex && LogTree.Has(Path, position);
 
-    /// <summary>The log tells which position precedes an entry: it has the entry, or one of the same term at the index before.</summary>
+    /// <summary>Whether the log determines an entry's predecessor: it has the entry, or one of the same term at the previous index.</summary>
     public bool LogLeadsTo(LogPosition entry) => entry.Index > SnapshotIndex && (Contains(entry) || Contains(entry with { Index = entry.Index - 1 }));
 
-    /// <summary>The pieces that have the entry before this one, and can tell.</summary>
+    /// <summary>The pieces that contain the given entry's predecessor and can identify it as such.</summary>
     public IEnumerable<Entry[]> PiecesLeadingTo(LogPosition entry) => Pieces.Where(piece =>
         piece[0].Index < entry.Index && piece.Any(own => own.Term == entry.Term && (own.Index == entry.Index || own.Index == entry.Index - 1)));
 
-    /// <summary>Has the engine answer a request from this log. The answer must be true, and as long as it can be.</summary>
-    /// <returns>Null: there is none.</returns>
+    /// <summary>Has the engine serve a request from this log, and checks that the response is correct and as long as possible.</summary>
+    /// <returns>The response, or null if there is none.</returns>
     public (FillAnswer Answer, Entry[] Entries)? Answer(FillRequest request, LogTree tree, int bytesMax)
     {
         LogPosition anchor = request.Anchor;

@@ -10,10 +10,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>A log and snapshots that give a start what was drawn, and note what it does to them and to the states that it restores.</summary>
-/// <param name="found">What the log says of itself.</param>
-/// <param name="entries">What it gives.</param>
-/// <param name="snapshots">The newest first.</param>
+/// <summary>A fake log and snapshot store that serve generated contents, and record what startup does to them and to restored states.</summary>
+/// <param name="found">The result of opening the log.</param>
+/// <param name="entries">The entries in the log.</param>
+/// <param name="snapshots">The snapshots, newest first.</param>
 internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStorage.Snapshot[] snapshots) : ILogStorage, ISnapshotStorage, IStateMachine
 {
     private readonly List<State> _states = [];
@@ -92,8 +92,8 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
 
     public void Restore(IStateRestore restore, long appliedIndex) => throw new NotSupportedException();
 
-    /// <param name="Path">The entries whose effect is in it; none: it stands for the lack of a snapshot.</param>
-    /// <param name="IsDamaged">It cannot be read.</param>
+    /// <param name="Path">The entries that the snapshot covers. An empty path represents a missing snapshot.</param>
+    /// <param name="IsDamaged">Whether the snapshot is unreadable.</param>
     public sealed record Snapshot(Entry[] Path, bool IsDamaged)
     {
         public SnapshotId Id => LoneNode.SnapshotAt(LogTree.LastOf(Path));

@@ -19,8 +19,8 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A node with gaps in its log asks peers that have gaps, snapshots and branches of their own. Its log must stay one that a leader has had, and get back all
-/// that the nodes know together: at once if the gap was all that it lacked, else when the loss is accepted (Y5).
+/// A node with gaps in its log queries peers that have their own gaps, snapshots and branches. Its log must remain one that some leader had, and
+/// must regain everything the nodes know together: immediately if it lacked only the gap, otherwise when the loss is accepted (Y5).
 /// </summary>
 internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 {
@@ -30,7 +30,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private readonly LogTree _tree;
     private readonly DamagedLog _own;
 
-    /// <summary>Nodes 2 and 3; or node 3 is down.</summary>
+    /// <summary>The logs of nodes 2 and 3, or only of node 2 if node 3 is down.</summary>
     private readonly DamagedLog[] _peers;
     private readonly Entry[] _end;
     private readonly bool _mayBeFilled;
@@ -43,7 +43,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private readonly HashSet<FillRequest> _asked = [];
     private TimeSpan _now;
 
-    /// <summary>The log that a leader has given the node; null: none has.</summary>
+    /// <summary>The log that a leader has given the node, or null if no leader has.</summary>
     private Entry[]? _given;
 
     private GapProperty(TestDice dice, LogTree tree, Entry[] common, DamagedLog own)
@@ -152,11 +152,11 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         }
     }
 
-    /// <summary>Entries without data, or with members that cannot be read.</summary>
+    /// <summary>Strips the entries' data, or turns them into membership entries that cannot be decoded.</summary>
     private Entry[] Spoil(Entry[] entries) =>
         _dice.Chance(0.5) ? LogTree.WithoutData(entries) : Array.ConvertAll(entries, entry => entry with { Kind = EntryKind.Membership });
 
-    /// <summary>Something else comes in the same pass as an answer.</summary>
+    /// <summary>Delivers another input in the same pass as a response.</summary>
     private void Disturb()
     {
         NodeId from = Three.Voters[1];
@@ -176,7 +176,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         _given = [.. kept, entry];
     }
 
-    /// <summary>Whether the nodes together can lead from a piece down to the log. The node looks into its own pieces once a peer has answered.</summary>
+    /// <summary>Whether the nodes together can link a piece back to the log. The node consults its own pieces once a peer has responded.</summary>
     private bool IsKnown(Entry[] piece)
     {
         bool PeerLeadsTo(LogPosition entry) => _peers.Any(peer => peer.LogLeadsTo(entry) || peer.PiecesLeadingTo(entry).Any());

@@ -12,8 +12,8 @@ using Snapshot = DEngine.Core.Tests.PropertyTests.Recovery.FoundStorage.Snapshot
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A start finds a log and snapshots that are damaged, missing, or of different branches. It must go on with the right ones, say what it lacks, and write that
-/// down before it removes the evidence (K4, D10, D11).
+/// Startup finds a log and snapshots that are corrupt, missing, or from different branches. It must continue with the right ones, report what is
+/// missing, and persist that fact before it removes the evidence (K4, D10, D11).
 /// </summary>
 internal static class JoiningProperty
 {
@@ -36,7 +36,7 @@ internal static class JoiningProperty
             ];
             int dropped = dice.Chance(0.4) ? 0 : dice.Between(0, path.Length);
 
-            // A log begins behind an index only if that is committed: no snapshot has another entry there.
+            // A log starts after an index only if that index is committed, so no snapshot has a different entry there.
             if (snapshots.Any(snapshot => snapshot.Path.Length == dropped && !LogTree.Has(path, snapshot.Id.Last))) continue;
             Start(DrawFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, isOnlyVoter: dice.Chance(0.2));
         }
@@ -58,7 +58,7 @@ internal static class JoiningProperty
         Snapshot[] damaged = [.. snapshots.TakeWhile(snapshot => snapshot.IsDamaged)];
         Snapshot used = snapshots.ElementAtOrDefault(damaged.Length) ?? None;
 
-        // Where a damaged log begins says nothing.
+        // The first index of a corrupt log proves nothing.
         long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
         bool isMissing = damaged.Length == 0 && used.Path.Length < restsOn;
         List<string> changes = [];
@@ -109,7 +109,7 @@ internal static class JoiningProperty
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
     }
 
-    /// <summary>The only voter leaves its log as it is, for the snapshot may be put back.</summary>
+    /// <summary>Checks that the only voter fails to start and leaves its log unchanged, because the snapshot may still be put back.</summary>
     private static void StartInVain(FoundStorage storage, string lost)
     {
         string refusal = "";

@@ -7,8 +7,8 @@ using DEngine.Tests.Shared;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// The logs of the leaders of a few terms. Each begins with a part of an earlier one, so they obey log matching (L2), and nothing else: after an accepted loss
-/// a leader may lack anything. A path is a log from its first entry on.
+/// The logs of the leaders of a few terms. Each starts with a prefix of an earlier one, so they satisfy log matching (L2) but nothing else, because
+/// after an accepted loss a leader may lack any entry. A path is a log from its first entry on.
 /// </summary>
 internal sealed class LogTree
 {
@@ -18,7 +18,7 @@ internal sealed class LogTree
     private readonly List<Entry[]> _logs = [];
 
     /// <param name="dice">Shared with the test.</param>
-    /// <param name="namesMembers">Some entries name the members: three voters, and a learner that no other entry names.</param>
+    /// <param name="namesMembers">Whether to include membership entries, each with three voters and a learner unique to that entry.</param>
     public LogTree(TestDice dice, bool namesMembers = false)
     {
         _dice = dice;
@@ -43,19 +43,19 @@ internal sealed class LogTree
 
     public static bool Has(Entry[] path, LogPosition position) => position.Index <= path.Length && At(path, position.Index) == position;
 
-    /// <summary>Up to where two paths are the same.</summary>
+    /// <summary>The length of the common prefix of two paths.</summary>
     public static int Shared(Entry[] left, Entry[] right) => left.TakeWhile(entry => Has(right, entry.Position)).Count();
 
-    /// <summary>The members that a path names last behind an index; null: it names none there.</summary>
+    /// <summary>The last membership in a path after the given index, or null if there is none.</summary>
     public static Membership? MembersOf(Entry[] path, int behind = 0) =>
         Array.FindLastIndex(path, entry => entry.Kind == EntryKind.Membership) is var at && at >= behind
             ? MembershipFormat.TryRead(path[at].Payload.Span)
             : null;
 
-    /// <summary>What a witness keeps of entries.</summary>
+    /// <summary>The entries as a witness stores them.</summary>
     public static Entry[] WithoutData(Entry[] entries) => Array.ConvertAll(entries, entry => entry with { Kind = EntryKind.Omitted, Payload = default });
 
-    /// <summary>A path as a node holds it whose snapshot ends at an index.</summary>
+    /// <summary>Builds the log of a node that holds the path and has a snapshot up to the given index.</summary>
     public static RaftLog LogOf(Entry[] path, int snapshotIndex)
     {
         var log = new RaftLog(capacity: 16, At(path, snapshotIndex));
@@ -63,7 +63,7 @@ internal sealed class LogTree
         return log;
     }
 
-    /// <summary>Holds a node's log against a path.</summary>
+    /// <summary>Asserts that a node's log matches a path.</summary>
     public static void Compare(Entry[] due, RaftLog log)
     {
         RecoveryPromise.Same("the end of the log", LastOf(due), log.Last);
@@ -87,7 +87,7 @@ internal sealed class LogTree
         return _dice.Chance(0.3) ? log : log[.._dice.Between(lengthMin, log.Length)];
     }
 
-    /// <summary>A few entries of a path that follow each other; at least one.</summary>
+    /// <summary>A few consecutive entries of a path, at least one.</summary>
     public Entry[] DrawPiece(Entry[] path)
     {
         int first = _dice.Between(0, path.Length - 1);

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>A <see cref="RaftNode"/> that was started at time zero, without loop, disk or peers: the test plays these.</summary>
+/// <summary>A <see cref="RaftNode"/> started at time zero, with the test acting as its loop, disk and peers.</summary>
 internal sealed class LoneNode
 {
     public static readonly NodeId Self = new(1);
@@ -27,10 +27,10 @@ internal sealed class LoneNode
 
     public RaftNode Raft { get; }
 
-    /// <summary>Of the last pass.</summary>
+    /// <summary>The output of the last pass.</summary>
     public NodeOutput Output { get; }
 
-    /// <summary>What the last pass wants on disk.</summary>
+    /// <summary>The writes that the last pass requested.</summary>
     public PersistBatch Batch { get; private set; } = new();
 
     public TimeSpan Now { get; set; }
@@ -41,7 +41,7 @@ internal sealed class LoneNode
 
     public static SnapshotId SnapshotAt(LogPosition last) => last.Index == 0 ? default : new SnapshotId(last, Bytes: 100, Checksum: 1);
 
-    /// <summary>One input at <see cref="Now"/>, and the end of the pass.</summary>
+    /// <summary>Delivers one input at <see cref="Now"/> and finishes the pass.</summary>
     public void Pass(Action input)
     {
         Output.Clear();
@@ -62,10 +62,10 @@ internal sealed class LoneNode
         effects.AfterPersist.Clear();
     }
 
-    /// <summary>The disk has done all that it was given.</summary>
+    /// <summary>Completes all outstanding disk writes.</summary>
     public void Persist() => Pass(() => Raft.OnPersisted(Raft.LastTicket, Now));
 
-    /// <summary>Time passes until the node has something to do.</summary>
+    /// <summary>Advances time to the node's next deadline.</summary>
     public void Wait()
     {
         if (Raft.NextDeadline > Now) Now = Raft.NextDeadline;

@@ -14,8 +14,8 @@ using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.Standing;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A recovering node without a leader asks members that answer late, twice, differently or not at all; candidates ask for its vote, and an operator orders it
-/// to accept the loss. It must conclude, tell and give up just what <see cref="PollRecord"/> says (Y3).
+/// A recovering node without a leader polls members that respond late, twice, inconsistently or never. Candidates ask for its vote, and an operator
+/// requests accept-loss. The node must conclude, report and give up exactly what <see cref="PollRecord"/> predicts (Y3).
 /// </summary>
 internal sealed class LossProperty
 {
@@ -31,7 +31,7 @@ internal sealed class LossProperty
     private readonly bool _isYoung;
     private readonly double _recoveringShare;
 
-    /// <summary>What nodes 2 and up would answer; null: the node is down. The last one is no member.</summary>
+    /// <summary>The responses that nodes 2 and up would give, or null for a node that is down. The last node is not a member.</summary>
     private readonly RecoveryNotice?[] _peers;
     private readonly List<RecoveryEvent> _due = [];
     private readonly HashSet<RecoveryStage> _told = [];
@@ -58,7 +58,7 @@ internal sealed class LossProperty
         int committed = dice.Between(0, log.Count);
         if (!isInitial && dice.Chance(0.15))
         {
-            // The node loses its vote, and does not know that to be committed.
+            // The node stops being a voter, and does not know that this change is committed.
             members = dice.Chance(0.5) ? members[1..] : [members[0] with { Role = MembershipRole.Learner }, .. members[1..]];
             _mayCampaign = atSnapshot.IsVoter(Self) && !members[0].IsWitness;
             log.Add(new Entry(new LogPosition(2, log.Count + 1), EntryKind.Membership, MembershipFormat.Write(new Membership(members))));
@@ -89,7 +89,7 @@ internal sealed class LossProperty
 
     private RecoveryNotice Own => new(Raft.Term, RecoveryStep.Answer, 0, _last, _reason, KnowsLeader, _mayCampaign && IsSound, Raft.Identity);
 
-    /// <summary>Where a log must end to be voted for.</summary>
+    /// <summary>The position that a candidate's log must reach to get this node's vote.</summary>
     private LogPosition Required =>
         _acceptance is null ? default : PollRecord.Longest(_poll.Standings().Where(standing => standing.MayLead || _acceptance == RecoveryStage.LossAccepted));
 
@@ -144,7 +144,7 @@ internal sealed class LossProperty
         }
     }
 
-    /// <summary>Long enough, or nearly, for a member to count as silent.</summary>
+    /// <summary>Waits long enough, or almost long enough, for a member to count as silent.</summary>
     private void WaitLong()
     {
         for (int timeouts = _dice.OneOf(5, 9, 10); timeouts > 0; timeouts--) TimeOut();
@@ -184,8 +184,8 @@ internal sealed class LossProperty
         Compare();
     }
 
-    /// <summary>What the node is to make of the answers by itself.</summary>
-    /// <returns>The members that it waits for then.</returns>
+    /// <summary>Models what the node should conclude on its own from the responses.</summary>
+    /// <returns>The members that the node is then waiting for.</returns>
     private NodeId[] Conclude()
     {
         Standing[] all = _poll.Standings();
@@ -296,7 +296,7 @@ internal sealed class LossProperty
         SameList("what a node says of itself", [Own], _node.Output.Sent<RecoveryNotice>().Select(sent => sent.Message));
     }
 
-    /// <summary>A new leader has another entry where the node has a committed one.</summary>
+    /// <summary>Simulates a new leader that has a different entry where the node has a committed one.</summary>
     private void Contradict()
     {
         if (Raft.CommitIndex == 0 || _isAbandoned || _dice.Chance(0.6)) return;

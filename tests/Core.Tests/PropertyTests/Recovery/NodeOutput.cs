@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>What a node has sent and told in one pass.</summary>
+/// <summary>The messages and events that a node produced in one pass.</summary>
 internal sealed class NodeOutput : INetwork, INodeObserver
 {
     private readonly MessageDecoder _decoder = new();

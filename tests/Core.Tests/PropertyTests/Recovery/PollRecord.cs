@@ -4,9 +4,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>All that a recovering node has been told since it last had a leader, and what follows from it by docs/operating/recovery.md (Y3).</summary>
-/// <param name="members">By the node's log.</param>
-/// <param name="own">What is true of the node itself now.</param>
+/// <summary>
+/// The responses that a recovering node has received since it last had a leader, and what follows from them per docs/operating/recovery.md (Y3).
+/// </summary>
+/// <param name="members">The members according to the node's log.</param>
+/// <param name="own">Returns the node's own current state.</param>
 internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
 {
     private const int FreshQuestions = 2;
@@ -18,7 +20,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     /// <summary>How many questions the node has asked.</summary>
     public long Asked { get; set; }
 
-    /// <summary>Each member with its newest answer.</summary>
+    /// <summary>Each member with its newest response.</summary>
     public Standing[] Standings()
     {
         var standings = new Standing[members.Length];
@@ -26,7 +28,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         {
             List<Answer> answers = members[i].Id == LoneNode.Self ? [new Answer(Asked, own())] : _answers[i];
 
-            // What a node held before its disk was damaged still counts.
+            // What a node held before its disk was corrupted still counts.
             LogPosition held = answers.Skip(answers.FindLastIndex(answer => answer.Said.Reason != RecoveryReason.Damaged)).Select(answer => answer.Said.Last)
                 .DefaultIfEmpty().Max();
             standings[i] = answers is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Said, held) : new Standing(members[i]);
@@ -47,7 +49,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         _askedBeforeLeader = Asked;
     }
 
-    /// <summary>An order gives up the logs of silent nodes, and what damage has taken.</summary>
+    /// <summary>Applies an accept-loss request, which gives up the logs of silent nodes and the entries lost to corruption.</summary>
     public void OnOrder()
     {
         foreach (List<Answer> answers in _answers)
@@ -65,7 +67,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         !all.Any(standing => standing is { IsFresh: true, Member.IsVoter: true, Said.KnowsLeader: true })
         && !IsQuorum(all, standing => !standing.IsFresh || standing.Said.Reason == RecoveryReason.None);
 
-    /// <summary>The members that a node waits for whose word does not count.</summary>
+    /// <summary>The members that a node is waiting for while it does not count toward a quorum.</summary>
     public NodeId[] Missing(Standing[] all)
     {
         if (Asked - _askedBeforeLeader < SilentQuestions) return [];
@@ -74,9 +76,9 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     }
 
     /// <param name="Member">The member.</param>
-    /// <param name="Age">How many questions have been asked since the one that it has answered; null: it has not answered.</param>
-    /// <param name="Said">That answer.</param>
-    /// <param name="Held">The most that the nodes themselves may not give up of its log.</param>
+    /// <param name="Age">The number of questions asked since the one the member last responded to, or null if it has not responded.</param>
+    /// <param name="Said">The member's newest response.</param>
+    /// <param name="Held">The end of the part of the member's log that the nodes may not give up on their own.</param>
     public sealed record Standing(Member Member, long? Age = null, RecoveryNotice Said = default, LogPosition Held = default)
     {
         public bool IsFresh => Age < FreshQuestions;

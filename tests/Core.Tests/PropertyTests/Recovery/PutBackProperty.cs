@@ -11,8 +11,8 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// Entries for a gap come when the log may have gone another way. They are put back if and only if they replace nothing that is committed or that a leader has
-/// matched, and members and disk follow the log (Y5).
+/// Entries for a gap arrive when the log may have diverged. They are restored if and only if they replace nothing that is committed or that a
+/// leader has matched. The membership and the disk writes must follow the log (Y5).
 /// </summary>
 internal static class PutBackProperty
 {
@@ -30,7 +30,7 @@ internal static class PutBackProperty
         int first = dice.Between(1, dice.Chance(0.8) ? Math.Min(shared + 1, whole.Length) : whole.Length);
         bool touches = first > snapshotIndex && first <= held.Length + 1;
 
-        // The caller vouches for what precedes the first entry.
+        // The caller guarantees that the log matches before the first entry.
         if (touches && first > shared + 1) return;
         int kept = dice.Chance(0.6) ? snapshotIndex : dice.Between(snapshotIndex, held.Length);
         RecoveryReason reason = dice.Chance(0.85) ? RecoveryReason.Damaged : (RecoveryReason)dice.Between(0, 3);

@@ -2,7 +2,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>How the property tests of recovery fail.</summary>
+/// <summary>Assertions for the recovery property tests.</summary>
 internal static class RecoveryPromise
 {
     public static void Holds(bool isKept, string promise)

@@ -16,8 +16,8 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A node comes back to leaders whose logs may lack anything of its own. It must end its recovery as soon as it may and no sooner (Y1), keep what was given up
-/// and say so (Y6, Y7), take entries without data only as a witness (W1), and show no state that is too old (R8).
+/// A node rejoins leaders whose logs may lack any of its entries. It must end its recovery as soon as it may and no sooner (Y1), keep and report what
+/// was given up (Y6, Y7), accept entries without data only as a witness (W1), and expose no state that is too old (R8).
 /// </summary>
 internal sealed class ReturnProperty
 {
@@ -38,10 +38,10 @@ internal sealed class ReturnProperty
     private bool _isAbandoned;
     private bool _lacksData;
 
-    /// <summary>Of an accepted loss: what must be committed before the recovery ends.</summary>
+    /// <summary>After an accepted loss, the position that must be committed before the recovery ends.</summary>
     private LogPosition? _required;
 
-    /// <summary>A state that has applied so much may be shown; null: none may.</summary>
+    /// <summary>The applied index from which the state may be exposed, or null if no state may be exposed yet.</summary>
     private long? _shownFrom;
     private Reign _reign;
 
@@ -149,7 +149,7 @@ internal sealed class ReturnProperty
         if (_reign.Stamp.History == History) return;
         foreach (AcceptedLoss loss in _reign.Stamp.Losses.All)
         {
-            // Of what is in the snapshot only the end is known.
+            // Only the last position of the snapshot is known.
             LogPosition held = _log.Skip(_snapshotIndex - 1).LastOrDefault(entry => entry.Term <= loss.Term).Position;
             if (held > loss.Kept && !_isAbandoned) Abandon(held, loss.Kept);
         }
@@ -214,8 +214,8 @@ internal sealed class ReturnProperty
         if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
     }
 
-    /// <summary>Delivers a notice about a position of the leader's log; some are late, or come from another node.</summary>
-    /// <returns>The position; null: the node must take no note.</returns>
+    /// <summary>Delivers a notice about a position in the leader's log. Some notices are stale or come from another node.</summary>
+    /// <returns>The position, or null if the node must ignore the notice.</returns>
     private LogPosition? Deliver(RecoveryStep step, ulong id)
     {
         Entry[] log = _tree.Of(_reign.Term);
@@ -246,7 +246,7 @@ internal sealed class ReturnProperty
         _node.Pass(() => Raft.OnStaleTerm(_reign.Leader, new StaleTerm(_reign.Term), _node.Now));
     }
 
-    /// <summary>A peer has heard a later life of the node's directory.</summary>
+    /// <summary>Simulates a peer that has seen a later incarnation of the node's directory.</summary>
     private void Supersede()
     {
         _node.Pass(() => Raft.OnIdentityNotice(_reign.Leader, new IdentityNotice(_reign.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
@@ -297,7 +297,7 @@ internal sealed class ReturnProperty
         Same("whether a state may be shown", applied >= _shownFrom, Raft.MayShow(applied));
     }
 
-    /// <summary>A term's leader, and what it has said.</summary>
+    /// <summary>A term's leader, and what the node has received from it.</summary>
     private sealed record Reign(long Term, NodeId Leader, DirectoryStamp Stamp)
     {
         public bool IsHeard { get; set; }

@@ -16,8 +16,8 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// Any entries, also malformed ones, are applied to a store that is now and then replaced by its snapshot. Replies, scans and pieces are the model's. Digests
-/// and the identities of sessions are computed as docs/internals/snapshot-format.md says, since nodes of different versions must agree on them.
+/// Applies arbitrary entries, including malformed ones, to a store that is occasionally replaced by its snapshot. Replies, scans and pieces must
+/// match the model. Digests and session ids must follow docs/internals/snapshot-format.md, since nodes of different versions must agree on them.
 /// </summary>
 internal sealed class ApplierProperty
 {
@@ -85,7 +85,7 @@ internal sealed class ApplierProperty
         }
     }
 
-    /// <summary>The applier goes on from the snapshot of another.</summary>
+    /// <summary>Restores an applier from another applier's snapshot.</summary>
     public static void Restore(Applier applier, SnapshotCapture capture)
     {
         SnapshotRestore restore = applier.BeginRestore();
@@ -130,7 +130,7 @@ internal sealed class ApplierProperty
         if (_applier.Digest != _chain) throw Wrong("the digest of what is applied is not computed as documented");
     }
 
-    /// <summary>Often the command before, or one that differs from it in one bit.</summary>
+    /// <summary>Generates an envelope, often with the previous command or one that differs from it in one bit.</summary>
     private byte[] DrawEnvelope()
     {
         byte[] key = _dice.Bytes(1, 3);
@@ -192,7 +192,7 @@ internal sealed class ApplierProperty
             throw Wrong($"a node with room for {room} sessions is wrong about taking {_sessions.Count}");
     }
 
-    /// <summary>The lack of data goes into a snapshot, and a snapshot with data ends it (W1).</summary>
+    /// <summary>Checks that a snapshot records the lack of data, and that restoring a snapshot with data clears it (W1).</summary>
     private void LoseData()
     {
         Applier witness = NewApplier(_options, out _), heir = NewApplier(_options, out _);

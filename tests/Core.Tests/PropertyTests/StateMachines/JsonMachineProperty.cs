@@ -10,8 +10,8 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// A JSON state machine with options of its own gets drawn commands, whole and damaged. A command names just what is not its default, garbage is answered, and
-/// a command of another version stops the node (U1). A state that JSON would change gives no snapshot (U4).
+/// Sends valid and corrupt commands to a JSON state machine with custom options. A command omits default values, garbage gets an error reply, and
+/// a command from another version stops the node (U1). A state that JSON would change cannot be snapshotted (U4).
 /// </summary>
 internal static class JsonMachineProperty
 {
@@ -33,7 +33,7 @@ internal static class JsonMachineProperty
         byte[] piece = [(byte)dice.Between(2, 255), .. "\"\""u8];
         Expect(Thrown.By<InvalidDataException>(() => machine.BeginRestore().Read(piece)) is not null, "takes the snapshot of another kind of machine");
 
-        // Half of a surrogate pair is no Unicode, and feature level 0.1 cannot write it.
+        // A lone surrogate is not valid Unicode, and feature level 0.1 cannot write it.
         string text = new([(char)dice.OneOf(0x61, 0xD800, 0xDFFF)]);
         Expect(new Keeper<string>(text).State == text, "is wrong about its first state");
         Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<int[]>([dice.Below(9)])) is not null, "takes a state that may change in place");
@@ -86,7 +86,7 @@ internal static class JsonMachineProperty
         public Keeper(TState initial, JsonSerializerOptions? json = null)
             : base(initial, json) => Next = initial;
 
-        /// <summary>What the next command makes of the state.</summary>
+        /// <summary>The state that the next command produces.</summary>
         public TState Next { get; set; }
 
         protected override (TState State, int Reply) Apply(TState state, Setting command, ApplyContext context) => (Next, 0);

@@ -12,8 +12,8 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// Sets of state machines under drawn names, with or without a store. A command reaches the machine that it names or stops the node (U1), a snapshot gives each
-/// machine its own state or is refused, and nothing that a machine hands out is left open.
+/// Builds sets of state machines with random names, with or without a store. A command reaches the machine that it names or stops the node (U1),
+/// a snapshot restores each machine's own state or is rejected, and no capture or restore is left open.
 /// </summary>
 internal sealed class MachineSetProperty(TestDice dice)
 {

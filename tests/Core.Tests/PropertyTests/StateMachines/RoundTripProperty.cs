@@ -10,7 +10,7 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// A converter gives back a drawn value, or one that differs from it in one place. That is refused with the path to the place, and nothing else (U4).
+/// A converter returns either the generated value or one that differs in one place. Only a changed value is rejected, with that place's path (U4).
 /// </summary>
 internal static class RoundTripProperty
 {
@@ -27,7 +27,7 @@ internal static class RoundTripProperty
             Pair pair = DrawLeaf(dice);
             int depth = pair.Written is int && pair.Path is null && dice.OneIn(4) ? NestingMax + dice.Between(-1, 0) : dice.Below(3);
 
-            // What is nested so deeply may be a cycle.
+            // A value nested this deeply may be a cycle.
             if (depth == NestingMax) pair = pair with { Path = "" };
             for (; depth > 0; depth--) pair = Wrap(pair, dice.Below(depth > 2 ? 2 : 3));
             Judge(pair.Written, pair.Read, pair.Path);
@@ -37,8 +37,8 @@ internal static class RoundTripProperty
     }
 
     /// <param name="written">The value.</param>
-    /// <param name="read">What comes back.</param>
-    /// <param name="path">Where they differ; null: nowhere.</param>
+    /// <param name="read">The value that is read back.</param>
+    /// <param name="path">Where they differ, or null if they are equal.</param>
     public static void Judge(object? written, object? read, string? path)
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new Converter(new Holder(read)));
@@ -48,7 +48,7 @@ internal static class RoundTripProperty
                 $"a {written?.GetType().Name} comes back {(path is null ? "the same" : $"changed at Item{path}")}, and is: {refusal ?? "taken"}");
     }
 
-    /// <summary>What a converter throws is a refusal with its words. A lack of memory is not: it says nothing about the value.</summary>
+    /// <summary>A converter's exception becomes a rejection with its message. Out of memory does not, because the value is not the cause.</summary>
     private static void JudgeFailure(bool isOfRead, Exception failure)
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new FailingConverter(isOfRead, failure));

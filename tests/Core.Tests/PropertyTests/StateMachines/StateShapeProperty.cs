@@ -10,7 +10,7 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// Types of state are put together from fit and unfit parts. One with an unfit part is refused with the path to it, and any other is taken (U4).
+/// Composes state types from supported and unsupported parts. A type is rejected only if it has an unsupported part, with that part's path (U4).
 /// </summary>
 internal static class StateShapeProperty
 {
@@ -36,7 +36,7 @@ internal static class StateShapeProperty
             (Type type, string? path) = dice.OneIn(3) ? (dice.OneOf(Fit), null) : dice.OneOf(Unfit);
             for (int depth = dice.Below(3); depth > 0; depth--)
             {
-                // A struct as an argument costs the compilation of the whole collection.
+                // A struct type argument would force the JIT to compile the entire collection again.
                 Type outer = type.IsValueType ? typeof(Box<>) : dice.OneOf(typeof(Box<>), typeof(ImmutableList<>), typeof(ImmutableQueue<>));
                 (type, path) = (outer.MakeGenericType(type), path is null ? null : (outer == typeof(Box<>) ? ".Item" : "[]") + path);
             }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
-/// <summary>A buffer that promises no more than its interface: it takes the bytes at <see cref="Advance"/>, and gives out no clean memory.</summary>
+/// <summary>A buffer that guarantees no more than its interface. It copies the bytes at <see cref="Advance"/>, and returns dirty memory.</summary>
 internal sealed class StrictWriter : IBufferWriter<byte>
 {
     private readonly List<byte> _written = [];

@@ -4,16 +4,17 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// A state machine that keeps the first byte of each command, one in each piece of its snapshots, and counts what it has handed out. It refuses empty commands.
+/// A state machine that stores the first byte of each command, one per snapshot piece, and counts open captures and restores.
+/// It rejects empty commands.
 /// </summary>
 internal sealed class TallyMachine : IStateMachine, IDisposable
 {
     public List<byte> Bytes { get; private set; } = [];
 
-    /// <summary>Bytes of the next reply.</summary>
+    /// <summary>The length of the next reply.</summary>
     public int ReplyBytes { get; set; }
 
-    /// <summary>Captures and restores that have been neither disposed of nor put in place.</summary>
+    /// <summary>The number of captures and restores that have been neither disposed of nor installed.</summary>
     public int Open { get; private set; }
 
     public bool IsDisposed { get; private set; }

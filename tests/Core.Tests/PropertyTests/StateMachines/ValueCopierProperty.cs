@@ -11,7 +11,9 @@ using Xunit.Sdk;
 
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
-/// <summary>Whatever is spared the read-back would have passed it, under any options of the application. Otherwise two releases would answer differently (U4).</summary>
+/// <summary>
+/// A value that skips the read-back check would have passed it, under any application options. Otherwise two releases would reply differently (U4).
+/// </summary>
 internal static class ValueCopierProperty
 {
     private const int Rounds = 200;
@@ -46,7 +48,7 @@ internal static class ValueCopierProperty
         }
     }
 
-    /// <returns>Whether the value is spared.</returns>
+    /// <returns>Whether the value skips the read-back check.</returns>
     public static bool Judge<T>(T value, int options, JsonStrictness strictness, bool isNative)
     {
         (JsonFormat<T> format, ValueCopier copier) = Formats<T>.Of(options, strictness, isNative);
@@ -113,7 +115,7 @@ internal static class ValueCopierProperty
 
     private static string DrawText(TestDice dice) => dice.OneIn(8) ? null! : string.Concat(Enumerable.Range(0, dice.Below(5)).Select(_ => dice.Among(Texts)));
 
-    /// <summary>A format takes milliseconds to make.</summary>
+    /// <summary>Caches formats, because creating one takes milliseconds.</summary>
     private static class Formats<T>
     {
         private static readonly ConcurrentDictionary<(int, JsonStrictness, bool), (JsonFormat<T>, ValueCopier)> Known = new();

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>What a client outside the cluster decides: where it turns, what it sends again, and what it says became of each request.</summary>
+/// <summary>Tests an external client's decisions: which node it dials, what it resends, and which outcome it reports for each request.</summary>
 public sealed class ClientRouterTests
 {
     private static readonly ClientRouterOptions Options = new();
@@ -202,7 +202,7 @@ public sealed class ClientRouterTests
         Assert.Null(_router.NextDeadline);
     }
 
-    /// <summary>A connection, and a session in it.</summary>
+    /// <summary>Opens a connection and a session.</summary>
     private void Open()
     {
         Connect();

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>Which node a client goes on at. It has worked with the directories 1, 2 and 3, and no node that it reaches has a leader (Z6).</summary>
+/// <summary>Tests which node a client continues with. It has used directories 1, 2 and 3, and no node that it reaches has a leader (Z6).</summary>
 public sealed class HomeClusterTests
 {
     private static readonly HistoryId Home = new(0, 7, 7), Anew = new(0, 8, 8), Restored = new(5, 9, 9);
@@ -71,7 +71,7 @@ public sealed class HomeClusterTests
         Assert.Equal([1L], _nodes.HungUp);
     }
 
-    /// <summary>Each endpoint greets so, or is down. Every connection ends soon. Notes the directories that the client has used.</summary>
+    /// <summary>Runs the client and records the directories it uses. Each endpoint handshakes as given, or is down. Connections are brief.</summary>
     private void Run(int seconds, params (ulong Directory, HistoryId History)?[] endpoints)
     {
         _used.Clear();

@@ -3,7 +3,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>A lease of 300 s that was asked for at 0 s, and granted at 1 s.</summary>
+/// <summary>The lease under test has a TTL of 300 s. It was requested at 0 s and granted at 1 s.</summary>
 public sealed class LeaseRenewalSchedulerTests
 {
     private static readonly HistoryId Home = new(Backup: 0, Root: 1, Branch: 1);

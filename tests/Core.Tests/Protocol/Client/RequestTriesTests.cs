@@ -2,7 +2,7 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>A request without a session is repeated only while it is certain that it has not been done.</summary>
+/// <summary>A request without a session is retried only while it is certain that it has not been executed.</summary>
 public sealed class RequestTriesTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);

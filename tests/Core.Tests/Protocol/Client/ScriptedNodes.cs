@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>Nodes as a router sees them: notes what it does, answers only as told.</summary>
+/// <summary>A fake port that records the router's calls. The test supplies all responses.</summary>
 internal sealed class ScriptedNodes : IClientPort
 {
     public List<(long Connection, int Endpoint)> Dialled { get; } = [];

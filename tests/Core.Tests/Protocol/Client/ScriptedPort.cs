@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>The cluster as a client sees it: notes every attempt, answers only as told.</summary>
+/// <summary>A fake cluster that records every attempt of a client, and responds only as scripted.</summary>
 internal sealed class ScriptedPort : ISessionPort
 {
     public SessionClient Client { get; set; } = null!;
@@ -14,10 +14,10 @@ internal sealed class ScriptedPort : ISessionPort
 
     public List<(ulong Id, OperationOutcome Outcome)> Completed { get; } = [];
 
-    /// <summary>Answers on the spot, before Send returns; null leaves the attempt open.</summary>
+    /// <summary>Supplies a synchronous response, before Send returns. Null leaves the attempt pending.</summary>
     public Func<EntryKind, CommandStatus?>? OnTheSpot { get; set; }
 
-    /// <summary>Called when an operation is given back.</summary>
+    /// <summary>Called when an operation completes.</summary>
     public Action<ulong>? AfterCompletion { get; set; }
 
     public TimeSpan Now { get; set; }

@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>Thesis §6.3: an operation is carried through exactly once, or its fate is told as it is.</summary>
+/// <summary>An operation is applied exactly once, or its outcome is reported truthfully (thesis §6.3).</summary>
 public sealed class SessionClientTests
 {
     private static readonly SessionClientOptions Options = new() { WindowMax = 3, OperationsMax = 8 };
@@ -68,7 +68,7 @@ public sealed class SessionClientTests
         Assert.Equal([(1UL, OperationOutcome.Applied)], _port.Completed);
     }
 
-    /// <summary>The first attempt may be in a log by then: it is not copied on its way there.</summary>
+    /// <summary>The first attempt's buffer may be in a log by then, because it is not copied on its way there.</summary>
     [Fact]
     public void What_has_been_sent_stays_as_it_is_when_it_is_repeated()
     {
@@ -83,7 +83,7 @@ public sealed class SessionClientTests
         Assert.Equal(new CommandBuffer(_port.Sent[2].Payload).Span, new CommandBuffer(_port.Sent[3].Payload).Span);
     }
 
-    /// <summary>CONTRACT: a fate that is not known is never "failed".</summary>
+    /// <summary>CONTRACT: an unknown outcome is never reported as "failed".</summary>
     [Theory]
     [InlineData(new CommandStatus[0], OperationOutcome.Unknown)]
     [InlineData(new[] { CommandStatus.NoLeader }, OperationOutcome.NoLeader)]
@@ -280,7 +280,7 @@ public sealed class SessionClientTests
     }
 
     /// <summary>
-    /// Repeats at a steady pace, each of which joins the others in the queue of a slow leader, kept eight clients from ever getting an answer (seed 155).
+    /// Retries at a fixed rate piled up in the queue of a slow leader, and kept eight clients from ever getting a response (seed 155).
     /// </summary>
     [Theory]
     [InlineData(EntryKind.Command)]
@@ -313,7 +313,7 @@ public sealed class SessionClientTests
     }
 
     /// <summary>
-    /// A slow log answers later than its client is patient: if every connection sent everything anew, the repeats alone would keep the log busy (seed 5694).
+    /// A slow log responds after its client has timed out. If every new connection resent everything, retries alone would keep the log busy (seed 5694).
     /// </summary>
     [Theory]
     [InlineData(EntryKind.RegisterSession)]
@@ -401,7 +401,7 @@ public sealed class SessionClientTests
         Assert.Null(_client.NextDeadline);
     }
 
-    /// <summary>A session in which nothing has been numbered yet: what asked for it is gone when it opens.</summary>
+    /// <summary>Opens a session with no sequence number used yet. The operation that triggers it expires before it opens.</summary>
     private void Open()
     {
         Submit(0, _port.Now);

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>A client that reaches only the endpoint it was given, and none of the members that its node names.</summary>
+/// <summary>Tests a client that can reach only the endpoint it was given, and none of the members that its node lists.</summary>
 public sealed class TunnelTests
 {
     [Theory]

@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>The hot path's budget: none, save for the payloads that the log keeps.</summary>
+/// <summary>The hot path allocates nothing, except for the payloads that the log keeps.</summary>
 public sealed class AllocationTests
 {
     private const int Rounds = 100;
@@ -42,7 +42,7 @@ public sealed class AllocationTests
         Assert.InRange(allocated, 0, (Rounds * _entries.Length * _payload.Length) + SlabBytes);
     }
 
-    /// <summary>What it allocates each time. The runtime allocates on this thread too, now and then, so the least of several measurements counts.</summary>
+    /// <summary>Measures an action's allocations. The runtime occasionally allocates on this thread too, so this takes the minimum of several runs.</summary>
     private static long Allocated(Action action)
     {
         for (int i = 0; i < 3; i++) action();

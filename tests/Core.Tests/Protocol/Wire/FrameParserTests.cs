@@ -139,7 +139,7 @@ public sealed class FrameParserTests
     }
 }
 
-/// <summary>Frames with good checksums around any kind and body.</summary>
+/// <summary>Builds frames with valid checksums around any kind and body.</summary>
 internal static class RawFrame
 {
     public static byte[] Of(byte kind, ReadOnlySpan<byte> body)

@@ -327,7 +327,7 @@ public sealed class HandshakeTests
         return bytes[..Handshake.Write(bytes, hello)];
     }
 
-    /// <summary>Makes length and checksum fit whatever the fields are.</summary>
+    /// <summary>Sets the length and checksum to match whatever the fields are.</summary>
     private static byte[] Sealed(ReadOnlySpan<byte> covered)
     {
         byte[] bytes = [.. covered, 0, 0, 0, 0];

@@ -11,15 +11,15 @@ using FsCheck.Xunit;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>Bodies that a good checksum vouches for and that are no message all the same: a sender with a bug.</summary>
+/// <summary>Tests bodies that have a valid checksum but are not valid messages, as a buggy sender would produce.</summary>
 public sealed class MalformedBodyTests
 {
     private readonly MessageDecoder _decoder = new();
 
-    /// <summary>Body of an append request: where its fields are.</summary>
+    /// <summary>Field offsets in the body of an append request.</summary>
     private const int TermAt = 0, PreviousTermAt = 8, PreviousIndexAt = 16, CountAt = 40, EntriesAt = 44;
 
-    /// <summary>Where the fields of an entry's header are.</summary>
+    /// <summary>Field offsets in an entry's header.</summary>
     private const int EntryTermAt = 0, EntryIndexAt = 8, EntryLengthAt = 16, EntryKindAt = 20;
 
     private static byte[] AppendBody => Sample.Of(
@@ -219,7 +219,7 @@ public sealed class MalformedBodyTests
         AssertInvalid(MessageKind.VoteRequest, 0, new byte[41], 1, 0, 0, 0, 0, 0, 0, 0, 1);
     }
 
-    /// <summary>A node that believed one of them could not go on from there: the next term would be none.</summary>
+    /// <summary>A node that accepted such a value could not continue from it, because there would be no valid next term.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(8)]
@@ -261,7 +261,7 @@ public sealed class MalformedBodyTests
         var handler = new RecordingHandler();
         var buffer = new FrameBuffer();
 
-        // A shorter payload would lie in the slab that the decoder goes on filling.
+        // A shorter payload would be stored in the slab that the decoder is still filling.
         Entry[] entries = [new(new LogPosition(1, 1), EntryKind.Command, new byte[PayloadSlabs.OwnArrayBytesMin])];
         MessageEncoder.Write(buffer, new AppendRequest(1, LogPosition.Origin, 0, 0, 1), new(entries));
         Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(buffer.WrittenSpan, ref handler));

@@ -16,7 +16,7 @@ namespace DEngine.Core.Tests.Wire;
 
 public sealed class MessageRoundTripTests
 {
-    // One for all frames of a property, as in a node.
+    // Shared by all frames of a property test, as in a node.
     private readonly MessageDecoder _decoder = new();
     private readonly FrameBuffer _buffer = new();
 
@@ -63,7 +63,7 @@ public sealed class MessageRoundTripTests
         Assert.Equal(Enum.GetValues<MessageKind>().Order(), SampleGenerators.ByKind.Keys.Order());
     }
 
-    /// <summary>One that no branch of the node takes would stop it.</summary>
+    /// <summary>A message kind that the node does not handle would stop it.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
     public void A_node_takes_every_message_of_a_peer(MessageKind kind)

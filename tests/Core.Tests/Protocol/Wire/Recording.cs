@@ -6,10 +6,10 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>A decoded message and what travelled beside it, as comparable values.</summary>
+/// <summary>A decoded message and its attachment, as comparable values.</summary>
 internal sealed record Decoded(object Header, string Beside);
 
-/// <summary>Writes down every call of the decoder. Two calls for one frame would show as two records.</summary>
+/// <summary>Records every call from the decoder. Two calls for one frame would show as two records.</summary>
 internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientRequestHandler, IClientResponseHandler, IStoreRequestHandler, IStoreResponseHandler
 {
     public List<Decoded> Calls { get; } = [];

@@ -12,7 +12,7 @@ using FsCheck.Fluent;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>A message, what travels beside it, and how it is written.</summary>
+/// <summary>A message, its attachment, and how to write it.</summary>
 internal sealed record Sample(MessageKind Kind, Decoded Expected, Action<FrameBuffer> Write)
 {
     public byte[] ToFrame(int frameBytesMax = FrameFormat.PeerFrameBytesMax)
@@ -69,7 +69,7 @@ internal sealed record Sample(MessageKind Kind, Decoded Expected, Action<FrameBu
 /// <summary>Generators of valid messages, one for each kind.</summary>
 internal static class SampleGenerators
 {
-    // Small numbers meet boundaries often; the large ones reach every byte of a field.
+    // Small numbers often hit boundaries, and large ones exercise every byte of a field.
     private static readonly Gen<long> Number = Gen.OneOf(
         Gen.Choose(0, 3).Select(n => (long)n),
         ArbMap.Default.GeneratorFor<DoNotSize<long>>().Select(n => n.Item & (BodyReader.NumberMax - 1)),

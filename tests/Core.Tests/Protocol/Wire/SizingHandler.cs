@@ -3,7 +3,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>Counts messages and what their entries weigh; allocates nothing.</summary>
+/// <summary>Counts messages and the size of their entries, without allocating.</summary>
 internal ref struct SizingHandler : IPeerMessageHandler
 {
     public int Messages { get; private set; }

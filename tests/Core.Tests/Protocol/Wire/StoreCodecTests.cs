@@ -5,7 +5,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Core.Tests.Wire;
 
-/// <summary>What is attached to the messages of queries and watches. The samples use every field, and are golden frames too.</summary>
+/// <summary>Tests the attachments of query and watch messages. The samples use every field, and also serve as golden frames.</summary>
 public sealed class StoreCodecTests
 {
     private static readonly KeyValueEntry Stored = new("key"u8.ToArray(), "value"u8.ToArray(), 44) { CreateRevision = 12, Version = 3, Lease = -5 };

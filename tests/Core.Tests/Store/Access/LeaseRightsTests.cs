@@ -59,7 +59,7 @@ public sealed class LeaseRightsTests
         return leases;
     }
 
-    /// <summary>How often a key is compared with the start of a permission.</summary>
+    /// <summary>Counts how often a key is compared with the start of a permission's range.</summary>
     private static int Comparisons(StoreCommand command, int keys)
     {
         using CountedBytes start = new("services/"u8.ToArray());

@@ -16,7 +16,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.StateMachine.Access;
 
-/// <summary>Replicas apply one log with logins on. The user ada has the role guest, which has no permission at first.</summary>
+/// <summary>Replicas apply one log with authentication enabled. The user ada has the role "guest", which initially has no permissions.</summary>
 public sealed class ServiceRightsTests
 {
     private const string Book = "book", Guest = "guest", Denied = nameof(AccessCheckResult.Denied);
@@ -66,7 +66,7 @@ public sealed class ServiceRightsTests
         Assert.All(_replicas, replica => Assert.Equal(["ada", "ada"], replica.Service.State.Names));
     }
 
-    /// <summary>A leader of 0.4 lets the transaction into the log, and its replicas cannot read it. They deny such a command to all but root.</summary>
+    /// <summary>A 0.4 leader admits the transaction to the log, but its replicas cannot read it. They deny such a command to all but root.</summary>
     [Fact]
     public void A_long_transaction_gets_the_reply_of_release_0_4_until_the_upgrade()
     {
@@ -130,7 +130,7 @@ public sealed class ServiceRightsTests
         }
     }
 
-    /// <summary>A leader of release 0.3.0 lets in whatever an updated follower forwards. That release takes an action that it does not know for invalid.</summary>
+    /// <summary>A 0.3.0 leader admits whatever an upgraded follower forwards. That release treats an unknown action as invalid.</summary>
     [Fact]
     public void Below_its_feature_level_a_grant_is_invalid_and_changes_nothing()
     {
@@ -205,14 +205,14 @@ public sealed class ServiceRightsTests
 
     private AccessStatus Change(AccessCommand command) => (AccessStatus)StoreReply.TryRead(Send(CallerMark.Trusted, command.Encode()))!.Detail;
 
-    /// <summary>The reply, or the verdict that has refused the call.</summary>
+    /// <summary>Calls the service, and returns the reply or the access check result that rejected the call.</summary>
     private string Call(CallerMark caller, string message = nameof(Sign), string service = Book)
     {
         byte[] reply = Send(caller, new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: true).Encode(NamePrefix.Of(service)));
         return ServiceReply.TryRead(reply) is { } answer ? JsonSerializer.Deserialize<string>(answer.Text)! : AccessRejection.In(reply).ToString();
     }
 
-    /// <summary>The reply that all replicas give.</summary>
+    /// <summary>Applies a command on all replicas, and returns their common reply.</summary>
     private byte[] Send(CallerMark caller, CommandBuffer command)
     {
         ReadOnlyMemory<byte> payload = (caller == default ? command : caller.Before(command.Span)).Fill(0, 0, 0);

@@ -9,7 +9,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.Access;
 
-/// <summary>A session is its user's alone, and still answers a repeat when the right is gone.</summary>
+/// <summary>A session belongs to its user alone, and still replies to a retry after the permission is revoked.</summary>
 public sealed class SessionOwnerTests
 {
     private readonly Applier _applier = new(new KeyValueStore(), new());

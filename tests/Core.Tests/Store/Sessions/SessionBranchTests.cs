@@ -10,14 +10,14 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Sessions over branches of a history: what an accepted loss has given up, a client may still hold the number of (X5).</summary>
+/// <summary>Tests sessions across branches of a history. A client may still hold the id of a session that an accepted loss gave up (X5).</summary>
 public sealed class SessionBranchTests
 {
     private readonly HistoryId _history = new(0, 7, 1);
 
     /// <summary>
-    /// One client's session stood at entry 3, which was given up. Another client's stands at entry 3 of what came instead. The first client repeats its
-    /// command: it must not be taken for a repeat of the other's, nor refused as if the other's number had been used for two commands.
+    /// One client's session was registered at entry 3, which was given up. Another client's is registered at the entry 3 that replaced it. The first
+    /// client's retry must not be mistaken for a retry of the other's command, nor rejected as a reuse of the other's sequence number.
     /// </summary>
     [Fact]
     public void A_retry_in_a_session_that_was_given_up_does_not_meet_another_clients_session()

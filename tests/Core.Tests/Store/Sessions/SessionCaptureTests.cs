@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>What a capture of the sessions costs the loop, and that nothing that comes after it changes it.</summary>
+/// <summary>Tests what a capture of the sessions costs the loop, and that later changes do not affect it.</summary>
 public sealed class SessionCaptureTests
 {
     private const int Sessions = 500;
@@ -34,7 +34,7 @@ public sealed class SessionCaptureTests
         SnapshotCapture capture = driver.Applier.Capture();
         string expected = Written(driver.Applier.Capture());
 
-        // Acknowledged replies give their arrays to those that follow; new sessions push old ones out.
+        // The arrays of acknowledged replies are reused for later ones, and new sessions evict old ones.
         for (ulong sequence = Window + 1; sequence <= Window + 20; sequence++)
             foreach (ulong id in ids) driver.Send(id, sequence, [9], acknowledgedBelow: sequence - 1);
         for (int i = 0; i < Sessions / 2; i++) driver.Register();

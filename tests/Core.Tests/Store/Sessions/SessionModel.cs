@@ -2,10 +2,10 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>One entry: opens a session (the rest means nothing then), or a command of the session that many before the newest.</summary>
+/// <summary>One entry. It either registers a session, ignoring the other fields, or is a command in the nth session before the newest.</summary>
 internal sealed record Attempt(bool Registers, int Session, ulong Sequence, ulong AcknowledgedBelow, byte Command);
 
-/// <summary>The session rules as sentences, searched linearly.</summary>
+/// <summary>A naive model of the session rules, with linear search.</summary>
 internal sealed class SessionModel(int sessionsMax, int window)
 {
     /// <summary>Least recently used first.</summary>
@@ -21,10 +21,10 @@ internal sealed class SessionModel(int sessionsMax, int window)
         _lastUses[id] = ++_index;
     }
 
-    /// <summary>Where an entry last used a session that was known then; 0: nowhere.</summary>
+    /// <summary>The index of the last entry that used the session while it existed, or 0 if none did.</summary>
     internal long LastUseOf(ulong session) => _lastUses.GetValueOrDefault(session);
 
-    /// <summary>What an attempt must come to; the fresh reply is the state machine's, if it is to be applied.</summary>
+    /// <summary>Returns the expected result of an attempt. The fresh reply is the state machine's, for the case that the attempt is applied.</summary>
     internal (ApplyStatus Status, byte[] Reply) Send(ulong session, Attempt attempt, byte[] freshReply)
     {
         _index++;

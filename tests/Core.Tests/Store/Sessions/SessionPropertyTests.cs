@@ -13,7 +13,7 @@ public sealed class SessionPropertyTests
     private const int SessionsMax = 3;
     private const int Window = 5;
 
-    /// <summary>Anything at all that may be in a log: every answer is the naive model's, and no (session, sequence) is applied twice.</summary>
+    /// <summary>For any possible log, every result matches the naive model, and no (session, sequence) is applied twice.</summary>
     [Fact]
     public void Any_log_is_answered_as_the_rules_say_and_applies_each_sequence_at_most_once()
     {
@@ -43,7 +43,7 @@ public sealed class SessionPropertyTests
                 bool applied = machine.Applied.Count > count;
                 if (status != expected || !reply.SequenceEqual(driver.Reply) || applied != (status == ApplyStatus.Applied)) return false;
 
-                // What lets a follower tell a refusal of one copy of a command from a refusal of all of them.
+                // This lets a follower distinguish the rejection of one copy of a command from the rejection of all copies.
                 bool isGone = status == ApplyStatus.SessionExpired;
                 long used = model.LastUseOf(session);
                 if (isGone && (!SessionReply.TryReadLastUseBefore(driver.Reply, out long before) || (used > 0 && used >= before))) return false;
@@ -54,7 +54,7 @@ public sealed class SessionPropertyTests
             return true;
         }).Check(Config.QuickThrowOnFailure.WithMaxTest(1_500).WithStartSize(10).WithEndSize(80));
 
-        // Every answer is provoked often, or the agreement would say little.
+        // Every status must occur often, or agreement with the model would prove little.
         foreach (ApplyStatus status in Enum.GetValues<ApplyStatus>())
         {
             int times = seen.GetValueOrDefault(status);
@@ -62,7 +62,7 @@ public sealed class SessionPropertyTests
         }
     }
 
-    /// <summary>Honest clients, bad network: every request proposed one to four times, all copies shuffled, acknowledgements as late as they like.</summary>
+    /// <summary>Models correct clients on a bad network. Each request is proposed one to four times, shuffled, with arbitrarily late acknowledgements.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -126,7 +126,7 @@ public sealed class SessionPropertyTests
                 Assert.Equal(left.Reply, right.Reply);
             }
 
-            // Runs of different length: where a replica publishes must not show.
+            // The replicas use runs of different lengths, because where a replica publishes must not affect its state.
             if (i % 3 == 0) left.Applier.Publish();
             if (i % 50 == 0) Assert.Equal(left.Applier.ComputeDigest(), right.Applier.ComputeDigest());
         }

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.KeyValue;
 
-/// <summary>A write replaces a record or a leaf in a node that readers may have. No reader can tell.</summary>
+/// <summary>A write replaces a record or a leaf in a node that readers may hold. No reader can observe that.</summary>
 public sealed class OverwriteTests
 {
     private readonly KeyValueStore _store = new(KeyValueStore.PieceBytes, new NodeFill(8));
@@ -26,7 +26,7 @@ public sealed class OverwriteTests
         List<(KeyValueView View, KeyValuePair<string, long>[] Expected)> views = [];
         for (int step = 0; step < 20_000; step++)
         {
-            // Keys that are prefixes of each other, end in zeros, or differ only far behind what a node knows of them.
+            // These keys are prefixes of each other, end in zeros, or differ only far beyond the part that a node stores.
             string key = folder + string.Concat(Enumerable.Range(0, (int)random.Between(0, 4)).Select(_ => random.Between(0, 2) switch { 0 => "\0", 1 => "b", _ => "long" }));
             Assert.Equal(published.GetValueOrDefault(key), _store.TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record) ? record.ModifyRevision : 0);
             if (random.Chance(0.1) && applied.Remove(key)) Apply(KeyValueCommand.Delete(Encoding.UTF8.GetBytes(key)));

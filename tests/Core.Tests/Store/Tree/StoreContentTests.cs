@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.KeyValue;
 
-/// <summary>The records of a store as they leave it and come back: in pages, pieces and digests.</summary>
+/// <summary>Tests how a store's records are exported and restored, in pages, pieces and digests.</summary>
 public sealed class StoreContentTests
 {
     private static readonly byte[] A = Parts.Bytes(1, 2, 3L, 5L, 2L, "a", "xy"), B = Parts.Bytes(1, 2, 4L, 4L, 1L, "b", "yz");
@@ -20,7 +20,7 @@ public sealed class StoreContentTests
         Assert.Equal(Parts.Bytes(Empty, A, B), Assert.Single(CopyingWriter.Pieces(capture.WriteNext)));
     }
 
-    /// <summary>Nodes of different versions compare them.</summary>
+    /// <summary>Nodes of different versions compare these digests.</summary>
     [Fact]
     public void The_digests_cover_every_field_of_every_record()
     {

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.KeyValue;
 
-/// <summary>How full the nodes are, which no reply shows. Here a node has 2 to 8 slots, and two are merged up to 6.</summary>
+/// <summary>Tests how full the tree nodes are, which no reply shows. Here a node has 2 to 8 slots, and two nodes merge if they total at most 6.</summary>
 public sealed class TreeShapeTests
 {
     private static readonly NodeFill Fill = new(8);
@@ -24,7 +24,7 @@ public sealed class TreeShapeTests
         Assert.Equal([5, 4, 6, 3], Leaves);
     }
 
-    /// <summary>A node with a stamp that is still to come would be written in place when readers have it.</summary>
+    /// <summary>A node with a future stamp would be modified in place while readers hold it.</summary>
     [Fact]
     public void The_halves_of_a_node_have_the_stamp_of_the_writer()
     {
