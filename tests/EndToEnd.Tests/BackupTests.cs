@@ -4,7 +4,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.EndToEnd.Tests;
 
-/// <summary>A backup of a running cluster, and a new cluster from it: real processes, from beginning to end.</summary>
+/// <summary>Backs up a running cluster and restores a new cluster from the backup, end to end with real processes.</summary>
 public sealed class BackupTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-backup-");
@@ -25,7 +25,7 @@ public sealed class BackupTests : IDisposable
             Assert.Equal((0, ""), (saved.ExitCode, saved.Error));
             Assert.StartsWith("saved everything up to entry", saved.Out, StringComparison.Ordinal);
 
-            // What is written afterwards is not in it.
+            // Later writes are not in the backup.
             await old.PutAsync("later", "1");
             JsonElement inspected = await Inspect();
             Assert.True(inspected.GetProperty("whole").GetBoolean());
@@ -37,7 +37,7 @@ public sealed class BackupTests : IDisposable
         using var cluster = new RealCluster();
         for (int node = 1; node <= 3; node++)
         {
-            // By the directory itself, and as the configuration says.
+            // Node 1 is given its data directory, and the others their configuration files.
             Session restored = node == 1
                 ? await Session.Run("snapshot", "restore", File, "--data-dir", cluster.DataOf(node))
                 : await Session.Run("snapshot", "restore", File, "--config", cluster.Configure(node));
@@ -59,7 +59,7 @@ public sealed class BackupTests : IDisposable
         Assert.Contains("is in use", again.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>Two of three disks are lost: no leader can be elected any more, and the third directory has everything that was acknowledged.</summary>
+    /// <summary>Two of three disks are lost, so no leader can be elected. The third directory has everything that was acknowledged.</summary>
     [Fact]
     [Trait("Size", "Medium")]
     public async Task What_the_directory_of_a_stopped_node_holds_begins_a_new_cluster()
@@ -155,7 +155,7 @@ public sealed class BackupTests : IDisposable
 
     private static async Task<JsonElement> Cluster(RealCluster cluster) => JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement;
 
-    /// <summary>A leader has compared itself with both others, at the end of the log.</summary>
+    /// <summary>Waits until a leader has compared digests with both other nodes at the end of the log, and asserts that they match.</summary>
     private static async Task EveryoneHasTheSameAsync(RealCluster cluster)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;

@@ -29,7 +29,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         await ReadBackAsync(cluster, "after");
         await cluster.UntilLoggedAsync(second, $"[Node {second}] Became leader (term");
 
-        // The node that came back stands in for another one: it has everything that it missed.
+        // The restarted node is now needed for the quorum, so it must have caught up.
         await cluster[second].KillAsync();
         await ReadBackAsync(cluster, "before");
         await ReadBackAsync(cluster, "after");
@@ -98,7 +98,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>One write after another; how long the longest of them took.</summary>
+    /// <summary>Writes sequentially until stopped, and returns the duration of the slowest write.</summary>
     private static async Task<TimeSpan> PutUntilStoppedAsync(HttpClient http, string address, CancellationToken stop)
     {
         TimeSpan longest = TimeSpan.Zero;

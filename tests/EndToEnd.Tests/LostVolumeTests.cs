@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.EndToEnd.Tests;
 
-/// <summary>Nodes come back as a StatefulSet's pods do: with the same file and address, and sometimes with an empty volume. No one types a command.</summary>
+/// <summary>Nodes restart like a StatefulSet's pods, with the same file and address and sometimes an empty volume. No operator intervenes.</summary>
 public sealed class LostVolumeTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public sealed class LostVolumeTests
             Directory.Delete(cluster.DataOf(losses[i]), recursive: true);
             cluster.Start(losses[i]);
 
-            // The next loss follows at once, and would take the majority if this node did not vote yet.
+            // The next loss follows immediately, and would break the majority if this node did not vote yet.
             await UntilReadyAsync(losses[i]);
         }
 
