@@ -65,7 +65,7 @@ internal sealed class Instances : IAsyncDisposable
                 DbRootDir = _folder.FullName,
             };
 
-            // The leader must last on a busy machine.
+            // The leader must stay elected on a busy machine.
             options.Election = new ElectionOptions { ElectionTimeoutMinMs = 3000, ElectionTimeoutMaxMs = 4000 };
         });
         builder.Services.AddSingleton(new EngineServices { RequestTimeout = Waiting.Limit });
