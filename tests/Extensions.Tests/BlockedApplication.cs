@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Extensions.Tests;
 
-/// <summary>An application whose thread pool runs nothing. It writes a line when the test is to act.</summary>
+/// <summary>An application whose thread pool is blocked. It writes a line when the test should act.</summary>
 internal static class BlockedApplication
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(10);
@@ -45,7 +45,7 @@ internal static class BlockedApplication
         Assert.True(Wait(store.DeleteAsync("a")).Succeeded);
         Assert.Null(Wait(store.GetAsync("a")));
 
-        // Together they are more than a socket takes at once.
+        // Together these exceed what a socket accepts in one write.
         Task.WaitAll(Enumerable.Range(0, 8).Select(n => store.PutAsync(new byte[] { 1, (byte)n }, large).AsTask()).ToArray());
         Assert.Equal(large, Wait(store.GetAsync(new byte[] { 1, 7 }))?.Value.ToArray());
 
@@ -119,7 +119,7 @@ internal static class BlockedApplication
         return 0;
     }
 
-    /// <summary>The log names the pool. A leader service outlasts many tenures, and is cancelled when its node's loop hangs.</summary>
+    /// <summary>Checks that the blocked pool is logged, and that a leader service keeps running until its node's loop hangs.</summary>
     public static int Lead()
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-blocked-");

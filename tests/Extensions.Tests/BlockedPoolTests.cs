@@ -5,7 +5,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Extensions.Tests;
 
-/// <summary>A <see cref="BlockedApplication"/> reaches these nodes by a name, with TLS and a login.</summary>
+/// <summary>A <see cref="BlockedApplication"/> reaches these nodes by host name, with TLS and authentication.</summary>
 public sealed class BlockedPoolTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -18,7 +18,7 @@ public class Intercepted : DispatchProxy
         return client;
     }
 
-    /// <summary>From the first call of a method on, another store answers.</summary>
+    /// <summary>Creates a client that switches to another store from the first call of a method on.</summary>
     public static IKeyValueClient Exchanged(IKeyValueClient inner, string method, IKeyValueClient other)
     {
         IKeyValueClient client = Create<IKeyValueClient, Intercepted>();
@@ -27,7 +27,7 @@ public class Intercepted : DispatchProxy
         return client;
     }
 
-    /// <summary>The first transaction is applied, and its answer is lost.</summary>
+    /// <summary>Creates a client whose first transaction is applied, but whose response is lost.</summary>
     public static IKeyValueClient LosingAnAnswer(IKeyValueClient inner) => Before(inner, nameof(inner.CommitAsync), async arguments =>
     {
         await inner.CommitAsync((Txn)arguments[0]!);

@@ -140,6 +140,6 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
     private IServiceProvider ServicesOf(IKeyValueClient store, Action<Builder> use) =>
         Application(store, app => use(new Builder(app.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = "shop/blue"), app.Configuration))).Services;
 
-    /// <summary>Spares the start of Orleans. Real silos run in .ci/test-extensions.sh.</summary>
+    /// <summary>A fake builder that avoids starting Orleans. Real silos run in .ci/test-extensions.sh.</summary>
     private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder, IClientBuilder;
 }

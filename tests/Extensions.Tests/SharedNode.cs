@@ -1,6 +1,6 @@
 namespace DEngine.Extensions.Tests;
 
-/// <summary>One node that demands logins. Its remote client may use only the keys under "app/", so every test also shows that such a role is enough.</summary>
+/// <summary>One node that requires authentication. Its remote client may write only under "app/", so every test shows that such a role suffices.</summary>
 [CollectionDefinition(nameof(SharedNode))]
 public sealed class SharedNode : IAsyncLifetime, ICollectionFixture<SharedNode>
 {

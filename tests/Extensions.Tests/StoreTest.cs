@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Extensions.Tests;
 
-/// <summary>Gives a test a prefix of its own, and applications that end with it.</summary>
+/// <summary>Gives each test its own key prefix, and disposes of the applications that the test creates.</summary>
 [Collection(nameof(SharedNode))]
 public abstract class StoreTest(SharedNode node) : IDisposable
 {
