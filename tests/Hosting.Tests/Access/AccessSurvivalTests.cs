@@ -45,7 +45,7 @@ public sealed class AccessSurvivalTests
         string token;
         await using (EngineCluster before = await SecuredCluster.StartAsync(1))
         {
-            // More than one piece.
+            // A long key makes the state span more than one piece.
             await before.Any.Client.Auth.GrantPermissionAsync("narrow", new string('k', 3000), KeyAccess.Read);
             token = await before.Any.TokenOfAsync("app");
             await before.Any.WriteSnapshotAsync(backup);

@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Access;
 
-/// <summary>Nodes that do not know the present users: they lag, have no leader, or have lost the entries.</summary>
+/// <summary>Tests nodes that do not know the current users, because they lag, have no leader, or have lost the entries.</summary>
 public sealed class LateAuthenticationTests
 {
     [Fact]
@@ -28,7 +28,7 @@ public sealed class LateAuthenticationTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await SecuredCluster.SecureAsync(cluster.Any);
 
-        // The files as a kill leaves them: a clean stop would note what is committed.
+        // Capture the files as a kill would leave them, because a clean stop would record what is committed.
         Dictionary<string, byte[]> killed = RecoveryTests.FilesOf(cluster, 1);
         for (int node = 1; node <= 2; node++) await cluster.StopNodeAsync(node);
         RecoveryTests.PutBack(cluster, 1, killed);
@@ -132,7 +132,7 @@ public sealed class LateAuthenticationTests
         await Assert.ThrowsAsync<UnauthenticatedException>(() => restored.ClientWith(token: null).GetAsync("before").AsTask());
     }
 
-    /// <summary>Three stopped nodes with logins on. The logs of nodes 2 and 3 are damaged at the first user.</summary>
+    /// <summary>Returns three stopped nodes with authentication enabled. The logs of nodes 2 and 3 are corrupted at the first user.</summary>
     private static async Task<EngineCluster> LoseUsersAsync()
     {
         EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Quick);

@@ -5,7 +5,7 @@ using DEngine.Network.Access;
 
 namespace DEngine.Hosting.Tests.Access;
 
-/// <summary>How logins begin and end, and what the audit log says of them.</summary>
+/// <summary>Tests how callers authenticate, when their credentials stop working, and what the audit log records.</summary>
 public sealed class LoginTests
 {
     [Fact]

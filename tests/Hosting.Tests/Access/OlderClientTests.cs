@@ -9,7 +9,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Hosting.Tests.Access;
 
-/// <summary>A client of the first wire version cannot log in. It is refused in words that it knows.</summary>
+/// <summary>A client of the first wire version cannot authenticate. It is rejected with statuses that it understands.</summary>
 public sealed class OlderClientTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.Hosting.Tests.Access;
 
-/// <summary>What a password costs a node, whom a wrong one keeps out, and that it arrives as it was meant.</summary>
+/// <summary>Tests what a password check costs a node, whom a wrong password locks out, and that a password arrives unaltered.</summary>
 public sealed class PasswordTests
 {
     private const string Loopback = "127.0.0.1";
@@ -84,7 +84,7 @@ public sealed class PasswordTests
         await cluster.Any.TokenOfAsync("root");
         Account root = cluster.Any.Parts.Authentication.Access.State.FindUser("root")!;
 
-        // Asked directly, so that the order is this one: on their way through an engine, the right password may overtake the guesses.
+        // Call the verifier directly to fix the order. Through an engine, the correct password could overtake the guesses.
         var logins = new PasswordLogins(cluster.Any.Parts.Store.Service.Loop);
         foreach (int guess in Enumerable.Range(0, 100)) _ = logins.VerifyAsync(root, "root", $"guess {guess}", SecuredCluster.Origin, new CancellationToken(canceled: true));
 

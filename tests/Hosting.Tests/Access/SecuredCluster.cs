@@ -46,10 +46,10 @@ internal static class SecuredCluster
     public static Task<string> TokenOfAsync(this EmbeddedEngine engine, string user, string? password = null, string origin = Origin) =>
         engine.Parts.Authentication.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
 
-    /// <summary>As HTTP and gRPC get it.</summary>
+    /// <summary>The client that the HTTP and gRPC front ends use for a caller with this token.</summary>
     public static IKeyValueClient ClientWith(this EmbeddedEngine engine, string? token) => engine.Parts.Store.ClientFor(Caller.From(Origin, token));
 
-    /// <summary>"ok", or the error's code.</summary>
+    /// <summary>Runs a request and returns "ok" or the error's code.</summary>
     public static async Task<string> OutcomeOfAsync(Func<Task> request)
     {
         try

@@ -124,7 +124,7 @@ public sealed class LoadingTests : IDisposable
         Assert.All(o.Cluster.InitialCluster, m => Assert.Equal((MemberRole.Voter, MemberStatus.Active), (m.Role, m.Status)));
     }
 
-    /// <summary>The guides' own file: 0.0.0.0, MemFirst, batched flush.</summary>
+    /// <summary>The file from the guides uses 0.0.0.0, MemFirst and a batched flush.</summary>
     [Fact]
     public void The_guides_file_is_accepted_with_notices()
     {

@@ -8,7 +8,7 @@ public sealed class PathTests : IDisposable
 {
     private readonly Workplace _place = new();
 
-    /// <summary>A variable of this test alone. Taken literally, it names a directory in the working directory.</summary>
+    /// <summary>A variable that is unique to this test. Taken literally, it names a directory in the working directory.</summary>
     private readonly string _variable = $"DATA_{Guid.NewGuid():N}";
 
     public void Dispose()

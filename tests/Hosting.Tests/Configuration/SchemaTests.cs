@@ -16,7 +16,7 @@ public sealed class SchemaTests
         Assert.All(ConfigurationSchema.Fields, f => Assert.DoesNotContain("__", f.Path, StringComparison.Ordinal));
     }
 
-    /// <summary>An option that no field sets would be a promise that no file can keep.</summary>
+    /// <summary>An option without a field could not be set from any file.</summary>
     [Fact]
     public void There_are_as_many_fields_as_options()
     {
@@ -46,7 +46,7 @@ public sealed class SchemaTests
     public void Distance_counts_insertions_deletions_and_replacements(string from, string to, int expected) =>
         Assert.Equal(expected, NearestName.Distance(from, to));
 
-    /// <summary>Run once with DENGINE_REWRITE=1 to write the page anew.</summary>
+    /// <summary>Run once with DENGINE_REWRITE=1 to regenerate the page.</summary>
     [Fact]
     public void The_reference_page_is_what_the_table_says()
     {

@@ -13,7 +13,7 @@ public sealed class SectionTests : IDisposable
 {
     private readonly Workplace _place = new();
 
-    /// <summary>Stands for "DEngine". Variables are the whole process's, and other tests read those that begin with DENGINE__.</summary>
+    /// <summary>Replaces "DEngine", because environment variables are process-wide and other tests read those that begin with DENGINE__.</summary>
     private readonly string _section = $"Engine{Guid.NewGuid():N}";
 
     private readonly List<string> _variables = [];

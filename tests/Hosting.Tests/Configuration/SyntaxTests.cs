@@ -5,7 +5,7 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Hosting.Tests.Configuration;
 
-/// <summary>What an operator gets for a file that is spelled unusually, or is not TOML.</summary>
+/// <summary>Tests files that are spelled unusually, or are not valid TOML.</summary>
 public sealed class SyntaxTests : IDisposable
 {
     private readonly Workplace _place = new();

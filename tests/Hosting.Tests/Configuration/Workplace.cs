@@ -3,7 +3,7 @@ using DEngine.Configuration.Loading;
 
 namespace DEngine.Hosting.Tests.Configuration;
 
-/// <summary>A directory of its own for one test, and configurations in it.</summary>
+/// <summary>A temporary directory for one test, with helpers that load configurations in it.</summary>
 internal sealed class Workplace : IDisposable
 {
     private static readonly Dictionary<string, string> NoEnvironment = [];
@@ -39,7 +39,7 @@ internal sealed class Workplace : IDisposable
 
     public static ConfigurationResult LoadPath(string path) => ConfigurationLoader.Load(path, NoEnvironment, []);
 
-    /// <summary>The mistakes' lines, with the place of the file cut to its name.</summary>
+    /// <summary>The mistakes as lines of text, with file paths relative to the test's directory.</summary>
     public IReadOnlyList<string> Mistakes(ConfigurationResult result) =>
         [.. result.Mistakes.Select(m => m.ToString().Replace(Root + Path.DirectorySeparatorChar, "", StringComparison.Ordinal))];
 

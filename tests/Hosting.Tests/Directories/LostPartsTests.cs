@@ -5,7 +5,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Directories;
 
-/// <summary>What a start notices of files that are gone or another directory's, whichever log is configured (D10, Z8).</summary>
+/// <summary>Tests how startup detects files that are missing or belong to another directory, with either kind of log (D10, Z8).</summary>
 public sealed class LostPartsTests
 {
     [Theory]
@@ -52,7 +52,7 @@ public sealed class LostPartsTests
         foreach (int node in (int[])[1, 2]) await cluster.StopNodeAsync(node);
         foreach (string snapshot in Directory.GetFiles(DataOf(cluster, 2), "*.snap")) File.Delete(snapshot);
 
-        // With a node that was away meanwhile it would be a majority that knows nothing of the writes.
+        // With a node that was down during the writes, this node would form a majority that knows nothing of them.
         victim = await cluster.StartNodeAsync(2);
         Assert.True(victim.Metrics.IsRecovering);
         int before = RefusedVotes();
@@ -85,7 +85,7 @@ public sealed class LostPartsTests
 
     private static string WarningOfBackup(EngineCluster cluster, int node) => StoppedDirectory.Read(DataOf(cluster, node), DataOf(cluster, node), _ => { });
 
-    /// <summary>Everything but the file that names the owner of each directory.</summary>
+    /// <summary>Swaps all files of the two directories, except the lock and the file that names each owner.</summary>
     private static void Exchange(EngineCluster cluster)
     {
         string aside = DataOf(cluster, 1) + "-aside";

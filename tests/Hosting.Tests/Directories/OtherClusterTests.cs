@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Directories;
 /// <summary>Node 1 has formed a cluster by itself. Then its file lists nodes 2 and 3, which are another cluster.</summary>
 public sealed class OtherClusterTests
 {
-    /// <summary>The others do not know node 1: they refuse it as a stranger, and say nevertheless what they are.</summary>
+    /// <summary>The others do not know node 1. They reject it as a non-member, but still report which cluster they belong to.</summary>
     [Fact]
     public async Task It_serves_nothing_until_one_of_the_others_has_been_emptied()
     {

@@ -3,7 +3,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Directories;
 
-/// <summary>The last node that is left: after a restart it still shows what it had shown, and can be saved (R8).</summary>
+/// <summary>After a restart, the last remaining node still serves the state that it served before, and can be backed up (R8).</summary>
 public sealed class RestartedAloneTests
 {
     [Fact]

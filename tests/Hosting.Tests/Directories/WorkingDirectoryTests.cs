@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Directories;
 
-/// <summary>A node with relative paths says where they lead, and warns if a service manager has moved them.</summary>
+/// <summary>A node with relative paths logs what they resolve to, and warns if a service manager has changed that.</summary>
 public sealed class WorkingDirectoryTests : IDisposable
 {
     private const string Advice = "If this node should already have data";

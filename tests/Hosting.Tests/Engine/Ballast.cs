@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Hosting.Tests.Engine;
 
 /// <summary>A state of 12 MiB that never changes, and whose restore a test can hold after 10 MiB.</summary>
-/// <param name="mayFinish">Null: a restore is not held.</param>
+/// <param name="mayFinish">Releases a held restore. If null, restores are not held.</param>
 /// <param name="onApply">Runs on the loop's thread.</param>
 internal sealed class Ballast(ManualResetEventSlim? mayFinish = null, Action? onApply = null) : IStateMachine
 {

@@ -1,6 +1,6 @@
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>A program whose thread draws windows, and blocks on the client.</summary>
+/// <summary>Simulates a UI thread that blocks on the client.</summary>
 public sealed class BlockingCallerTests
 {
     [Fact]

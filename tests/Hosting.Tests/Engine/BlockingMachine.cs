@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Counts its commands, and calls the test in each: on the loop's thread.</summary>
+/// <summary>Counts its commands, and calls back into the test for each one on the loop's thread.</summary>
 internal sealed class BlockingMachine(Action onApply) : JsonStateMachine<int, int, int>(0)
 {
     protected override (int State, int Reply) Apply(int state, int command, ApplyContext context)

@@ -2,7 +2,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>What a caller of an embedded node does with its own task, token or buffer stays with that caller.</summary>
+/// <summary>A caller of an embedded node that misuses its own task, token or buffer affects no other caller.</summary>
 public sealed class CarelessCallerTests
 {
     [Fact]

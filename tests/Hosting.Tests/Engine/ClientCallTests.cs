@@ -1,6 +1,6 @@
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Calls mean what a C# programmer reads in them, in an embedded node and over the network. This file uses no namespace but DEngine.</summary>
+/// <summary>Calls behave as a C# programmer expects, both embedded and over the network. This file uses only the DEngine namespace.</summary>
 public sealed class ClientCallTests(ClientCallTests.OneNode node) : IClassFixture<ClientCallTests.OneNode>
 {
     private static readonly byte[] Mine = "mine"u8.ToArray();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>An application says its options as any other: in its own configuration, in code, in a file, or in all of them.</summary>
+/// <summary>An application sets DEngine's options like any others: in its own configuration, in code, in a file, or in all of them.</summary>
 public sealed class ConfiguredHostTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed class EmbeddedTestClusterTests
         using PortReservation absent = new(IPAddress.Loopback);
         await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { LoggerFactory = loggers }, options =>
         {
-            // The second start lists a node that is no member.
+            // At the second startup, list a node that is not a member.
             if (Directory.Exists(Path.Combine(options.Cluster.DbRootDir, "1")))
                 options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster, new() { Id = 2, Address = $"127.0.0.1:{absent.Port}" }];
         });

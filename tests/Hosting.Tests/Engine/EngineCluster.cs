@@ -11,7 +11,7 @@ namespace DEngine.Hosting.Tests.Engine;
 /// <summary>Engines of one cluster in this process, on real sockets and in a temporary directory. The leader stays unless a test asks for <see cref="Quick"/>.</summary>
 internal sealed class EngineCluster : IAsyncDisposable
 {
-    /// <summary>For everything that happens by itself: generous, since tests share the machine.</summary>
+    /// <summary>The timeout for anything that happens on its own. It is generous, since tests share the machine.</summary>
     public static readonly TimeSpan Patience = Waiting.Limit;
 
     private static int _nextPort = Random.Shared.Next(10_000);
@@ -27,23 +27,23 @@ internal sealed class EngineCluster : IAsyncDisposable
         Engines = new EmbeddedEngine?[nodes];
     }
 
-    /// <summary>Node 1 at 0; null when it does not run.</summary>
+    /// <summary>The engines, with node 1 at index 0. An element is null while its node is not running.</summary>
     public EmbeddedEngine?[] Engines { get; }
 
-    /// <summary>The run of the machine that nodes are started in from now on; another one: the power was gone.</summary>
+    /// <summary>Identifies the machine's boot for nodes started from now on. Changing it simulates a power loss.</summary>
     public long MachineRun { get; set; } = 1;
 
-    /// <summary>What the program of the nodes that are started from now on knows.</summary>
+    /// <summary>The newest feature level that nodes started from now on support.</summary>
     public FeatureLevel KnownLevel { get; set; } = FeatureLevel.Newest;
 
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Of the nodes that are started from now on.</summary>
+    /// <summary>The state machines of the nodes started from now on.</summary>
     public Dictionary<string, Func<IStateMachine>> StateMachines { get; } = [];
 
     public RecordingLoggers Loggers { get; } = new();
 
-    /// <summary>What nodes could not go on for. An error that the test does not take out fails it.</summary>
+    /// <summary>The fatal errors of nodes. An error that the test does not dequeue fails it.</summary>
     public ConcurrentQueue<Exception> Fatal { get; } = NodeWatch.FatalErrors();
 
     public IEnumerable<EmbeddedEngine> Running => Engines.OfType<EmbeddedEngine>();
@@ -60,10 +60,10 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     public static Task UntilAsync(Func<Task<bool>> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
-    /// <summary>The default of several nodes: a node that stands still for some seconds causes no election.</summary>
+    /// <summary>The default for several nodes. A node that stalls for a few seconds causes no election.</summary>
     public static void Steady(DEngineOptions options) => SteadyCluster.Configure(options);
 
-    /// <summary>For tests that wait for election timeouts. Such a test must also pass if the leader changes at any other moment.</summary>
+    /// <summary>Sets short election timeouts, for tests that wait for them. Such a test must also pass if the leader changes at any moment.</summary>
     public static void Quick(DEngineOptions options) => options.Election = new ElectionOptions { ElectionTimeoutMinMs = 600, ElectionTimeoutMaxMs = 1200 };
 
     public Task UntilLoggedAsync(string text) =>
@@ -127,7 +127,7 @@ internal sealed class EngineCluster : IAsyncDisposable
             ReadConsistency = new ReadConsistencyOptions { LeaseDurationMs = 300 },
         };
 
-        // A lone node cannot lose its lead, and it would wait out a long timeout at each restart.
+        // A lone node cannot lose leadership, and it would wait out a long timeout at each restart.
         if (_ports.Length == 1) Quick(options);
         else Steady(options);
         _configure?.Invoke(options);
@@ -153,7 +153,7 @@ internal sealed class EngineCluster : IAsyncDisposable
         _directory.Delete(recursive: true);
     }
 
-    /// <summary>Below the range that outgoing connections take theirs from, so that a node can come back to its port; and below that of the server's tests.</summary>
+    /// <summary>Finds a port below the ephemeral range, so that a node can restart on it, and below the range of the server's tests.</summary>
     private static int FreePort()
     {
         while (true)
@@ -167,7 +167,7 @@ internal sealed class EngineCluster : IAsyncDisposable
             }
             catch (SocketException)
             {
-                // Taken: the next one.
+                // The port is taken, so try the next one.
             }
         }
     }

@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Engine;
 
 public sealed class EngineObserverTests
 {
-    /// <summary>Nodes went on saying that no leader could be elected without a node that was back.</summary>
+    /// <summary>Regression test. Nodes kept reporting that no leader could be elected without a node that had already returned.</summary>
     [Fact]
     public void A_member_that_is_back_is_not_called_missing_any_more()
     {

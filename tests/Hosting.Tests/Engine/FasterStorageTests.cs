@@ -56,7 +56,7 @@ public sealed class FasterStorageTests
         Assert.All(page.Entries, entry => Assert.Equal("second", entry.ValueText));
     }
 
-    /// <summary>The same snapshots, to the byte: a cluster may change its state machines over one node at a time.</summary>
+    /// <summary>Both write byte-identical snapshots, so a cluster can switch its state machines one node at a time.</summary>
     [Theory]
     [InlineData(StateMachineKind.Memory, StateMachineKind.Faster)]
     [InlineData(StateMachineKind.Faster, StateMachineKind.Memory)]

@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Engine;
 
 internal static class FaultyMemory
 {
-    /// <summary>Changes a value where the node keeps it. A get would only give a copy.</summary>
+    /// <summary>Changes a value where the node keeps it. A get would return only a copy.</summary>
     public static void FlipBit(EmbeddedEngine engine, string key)
     {
         using StoreView view = engine.Parts.Store.Service.Store!.Open();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Code of the application that blocks holds no node up, or is named.</summary>
+/// <summary>Application code that blocks either does not stall a node, or is named in the log.</summary>
 public sealed partial class HostCodeTests
 {
     [Fact]

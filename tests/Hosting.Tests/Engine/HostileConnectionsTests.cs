@@ -51,7 +51,7 @@ public sealed class HostileConnectionsTests
             Assert.NotNull(await engine.Client.GetAsync($"after{engine.NodeId}"));
         }
 
-        // Peers' connections that were pushed aside may have cost an election; the data not.
+        // Displacing the peers' connections may have caused an election, but no data loss.
         Assert.True((await cluster.Any.GetStatusAsync()).CommitIndex > before.CommitIndex);
         Assert.InRange(cluster.Loggers.LinesOf("DEngine.Transport").Count(line => line.Contains("Closed a connection", StringComparison.Ordinal)), 1, 3);
     }
@@ -140,7 +140,7 @@ public sealed class HostileConnectionsTests
 
     private static byte[] FrameOf4Gigabytes()
     {
-        // With a good header checksum: made from a real frame's, so that only the length is outrageous.
+        // The header checksum is valid, so that only the length is wrong.
         byte[] frame = new byte[FrameFormat.OverheadBytes];
         BinaryPrimitives.WriteUInt32LittleEndian(frame, uint.MaxValue);
         uint checksum = 0xFFFFFFFF;
@@ -174,12 +174,12 @@ public sealed class HostileConnectionsTests
             byte[] answer = new byte[4096];
             while (await socket.ReceiveAsync(answer) > 0)
             {
-                // Until the node closes.
+                // Read until the node closes the connection.
             }
         }
         catch (SocketException)
         {
-            // The node has closed already, which is as good.
+            // The node has already closed the connection, which is just as good.
         }
     }
 

@@ -120,7 +120,7 @@ public sealed class JoiningTests
         Wipe(cluster, 1);
         EmbeddedEngine wiped = await StartAsync(cluster, 1, change: options => options.Replication.HeartbeatIntervalMs = 290);
 
-        // Learners by their logs and voters by their files neither campaign nor ask to join.
+        // These nodes are learners according to their logs and voters according to their files, so they neither campaign nor ask to join.
         for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
         await EngineCluster.UntilAsync(async () => (await wiped.GetReadinessAsync()).Reason?.Contains("dengine replace 1", StringComparison.Ordinal) == true);
     }

@@ -16,7 +16,7 @@ public sealed class LeadershipTests
             await leader.Client.PutAsync($"before{round}", "1");
             await cluster.StopNodeAsync(stopped);
 
-            // Not after an election timeout: the successor has been elected by the time the stop is done.
+            // The successor is elected before the stop completes, without waiting for an election timeout.
             Assert.Contains(cluster.Running, engine => engine.IsLeader);
             await cluster.Any.Client.PutAsync($"after{round}", "1");
             EmbeddedEngine back = await cluster.StartNodeAsync(stopped);

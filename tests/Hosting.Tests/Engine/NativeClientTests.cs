@@ -29,7 +29,7 @@ public sealed class NativeClientTests
         using var done = new CancellationTokenSource();
         Task counting = Task.Run(async () =>
         {
-            // One writer: each compare-and-swap must succeed, unless a repeat of it was applied a second time.
+            // With one writer, each compare-and-swap must succeed, unless a retry was applied a second time.
             while (!done.IsCancellationRequested)
             {
                 Assert.True((await client.CompareAndSwapAsync("counter", $"{acknowledged}", $"{acknowledged + 1}")).Succeeded);

@@ -78,11 +78,11 @@ public sealed class OneNodeTests
     [Fact]
     public async Task What_is_cancelled_before_a_leader_has_it_ends_as_cancelled()
     {
-        // Alone of three: nothing can be committed.
+        // With one node of three running, nothing can be committed.
         await using var cluster = new EngineCluster(3);
         EmbeddedEngine lonely = await cluster.StartNodeAsync(1);
 
-        // A loop that stands still for a second cannot confirm a cancellation, and "unknown" is the right answer then.
+        // A loop that stalls for a second cannot confirm a cancellation, and then "unknown" is the correct outcome.
         await EngineCluster.UntilAsync(async () =>
         {
             using var cancellation = new CancellationTokenSource();

@@ -2,7 +2,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>A node that cannot serve says so at once, says the same wherever it is asked, and says what to do.</summary>
+/// <summary>A node that cannot serve reports that immediately, with the same reason through every API, and with a remedy.</summary>
 public sealed class ReadinessTests
 {
     [Fact]
@@ -16,7 +16,7 @@ public sealed class ReadinessTests
         Assert.Contains(Cause, (await Assert.ThrowsAsync<NoLeaderException>(() => cluster.Any.Client.GetAsync("a").AsTask())).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Callers used to wait for their whole time, and were told that too few nodes were up.</summary>
+    /// <summary>Regression test. Callers used to wait for their full timeout, and then got an error that too few nodes were up.</summary>
     [Fact]
     public async Task A_node_on_an_older_image_of_its_directory_refuses_at_once_and_says_what_to_do()
     {
@@ -30,7 +30,7 @@ public sealed class ReadinessTests
         EmbeddedEngine older = await cluster.StartNodeAsync(follower);
         await Waiting.UntilAsync(async () => (await older.GetStatusAsync()).Standing == "older_image");
 
-        // Half of what a request may take.
+        // This is half of the request timeout.
         TimeSpan atOnce = TimeSpan.FromSeconds(10);
         string[] told =
         [

@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>A node in a long recovery names its present stage and its progress, and asks for no operator while it needs none.</summary>
+/// <summary>A node in a long recovery reports its current stage and progress, and does not ask for an operator while it needs none.</summary>
 public sealed class RecoveryStageTests
 {
     private const string Receives = @"is receiving a snapshot from the leader, and has received [\d.]+ of 12\.0 MiB";
@@ -180,7 +180,7 @@ public sealed class RecoveryStageTests
         mayFinish.Set();
     }
 
-    /// <summary>A store without pages keeps no backlog on disk, so a node that is behind needs the whole state.</summary>
+    /// <summary>A store without pages keeps no backlog on disk, so a lagging node needs the complete state.</summary>
     private static void SavesEarly(DEngineOptions options) =>
         (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries, options.Storage.StateMachine) = (50, 0, StateMachineKind.Memory);
 

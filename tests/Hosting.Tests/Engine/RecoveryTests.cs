@@ -2,7 +2,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>On real files: what outlives a process, what a power loss takes, and what becomes of damage (docs/operating/recovery.md).</summary>
+/// <summary>Tests on real files what survives a process kill, a power loss and corruption (docs/operating/recovery.md).</summary>
 public sealed class RecoveryTests
 {
     private const int Keys = 200;
@@ -16,7 +16,7 @@ public sealed class RecoveryTests
         Assert.True(cluster.Any.Metrics.BufferedEntries >= Keys);
         Assert.Equal(syncs, cluster.Any.Metrics.DiskSyncs);
 
-        // As after kill -9: what the operating system has, without a clean stop.
+        // Simulate kill -9 by keeping the files as the operating system has them, without a clean stop.
         Dictionary<string, byte[]> killed = FilesOf(cluster, 1);
         await cluster.StopNodeAsync(1);
         PutBack(cluster, 1, killed);
@@ -60,7 +60,7 @@ public sealed class RecoveryTests
         Assert.Equal(Keys, (await back.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
     }
 
-    /// <summary>All three lose power at once: no node leads until all have reported, and then the log says that something may be lost.</summary>
+    /// <summary>All three lose power together. No node leads until all have reported, and then the possible loss is recorded.</summary>
     [Fact]
     public async Task A_majority_that_lost_power_waits_for_everybody_and_says_that_something_may_be_lost()
     {
@@ -77,7 +77,7 @@ public sealed class RecoveryTests
         Assert.True(first.Leader is null && second.Leader is null);
         Assert.Equal("unsynced_lost", (await first.GetStatusAsync()).Recovering);
 
-        // At once, and not when the time of the request is over.
+        // The request fails immediately, without waiting for its timeout.
         await Waiting.UntilAsync(() => first.Metrics.IsMajorityLost);
         NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
         Assert.Contains("Start every node that is down", refused.Message, StringComparison.Ordinal);
@@ -109,7 +109,7 @@ public sealed class RecoveryTests
         await cluster.Any.Client.PutAsync("one more", "1");
     }
 
-    /// <summary>Node 3 is gone, node 2 has lost power, node 1 has lost nothing: the one that waits says for which member.</summary>
+    /// <summary>Node 3 is gone, node 2 has lost power, and node 1 has lost nothing. The waiting node reports which member it waits for.</summary>
     [Fact]
     public async Task A_node_that_waits_for_a_silent_member_says_for_which_and_what_to_do()
     {
@@ -130,7 +130,7 @@ public sealed class RecoveryTests
         Assert.Empty((await waiting.GetStatusAsync()).MissingMembers);
     }
 
-    /// <summary>One flipped bit, and then more than that: the first is put right, the rest comes from the leader.</summary>
+    /// <summary>A single flipped bit is corrected locally. Entries lost to larger corruption come from the leader.</summary>
     [Fact]
     public async Task A_damaged_log_is_put_right_or_given_back_by_the_leader_and_it_is_said()
     {
@@ -164,7 +164,7 @@ public sealed class RecoveryTests
 
     private static void MemoryFirst(DEngineOptions options)
     {
-        // After a loss of power, nodes ask each other once in an election timeout.
+        // After a power loss, nodes poll each other once per election timeout.
         EngineCluster.Quick(options);
         options.Persistence.Strategy = PersistenceStrategy.MemFirst;
         options.Persistence.FlushPolicy = new FlushPolicy { Batch = new BatchFlush { Threshold = 1_000_000, IntervalMs = 60_000 } };
@@ -201,7 +201,7 @@ public sealed class RecoveryTests
         foreach ((string name, byte[] bytes) in files) File.WriteAllBytes(Path.Combine(DirectoryOf(cluster, node), name), bytes);
     }
 
-    /// <summary>The last sectors of the log have never been written; false when there are none.</summary>
+    /// <summary>Zeroes the last sectors of the log, as if they had never been written. Returns false if the log is too short.</summary>
     private static bool CutTail(Dictionary<string, byte[]> files)
     {
         string last = files.Keys.Where(name => name.EndsWith(".log", StringComparison.Ordinal)).Max(StringComparer.Ordinal)!;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>A data directory is gone, and the node is back under its number (Z4): on real files and sockets.</summary>
+/// <summary>Tests, on real files and sockets, a node that has lost its data directory and returns with the same id (Z4).</summary>
 public sealed class ReplacementTests
 {
     [Fact]
@@ -29,12 +29,12 @@ public sealed class ReplacementTests
         Assert.Equal("active", await StatusOfAsync(leader, wiped));
         await EngineCluster.UntilAsync(() => back.Metrics.AppliedIndex > 0 && back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
 
-        // The response may have been lost, so a repeated request succeeds too, even if the node has become the leader since.
+        // The response may have been lost, so a retry succeeds too, even if the node has become the leader since.
         await leader.ReplaceMemberAsync(wiped);
         await leader.TransferLeadershipAsync(wiped);
         await back.ReplaceMemberAsync(wiped);
 
-        // Its vote counts again: without the third of them it is needed.
+        // The replaced node's vote counts again, and is needed once the third node stops.
         uint third = cluster.Running.First(engine => engine != leader && engine != back).NodeId;
         await cluster.StopNodeAsync((int)third);
         await back.Client.PutAsync("b", "2").AsTask().WaitAsync(EngineCluster.Patience);

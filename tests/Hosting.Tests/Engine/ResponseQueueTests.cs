@@ -4,7 +4,7 @@ using DEngine.Network.Service;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Callers that are answered in one pass share threads, and must not notice.</summary>
+/// <summary>Callers whose responses are completed in one pass share threads, and must not be affected by that.</summary>
 public sealed class ResponseQueueTests
 {
     private static readonly AsyncLocal<int> Identity = new();
@@ -61,7 +61,7 @@ public sealed class ResponseQueueTests
         public void Run() => caller();
     }
 
-    /// <summary>Its first capture of a command waits until the caller of the last one has its answer.</summary>
+    /// <summary>A state machine whose first capture after a command waits until the caller of the last command has its response.</summary>
     private sealed class WaitingMachine : IStateMachine, IStateCapture
     {
         private int _applied;

@@ -39,7 +39,7 @@ public sealed class StartingTests
         IOException inUse = await Assert.ThrowsAsync<IOException>(() => EmbeddedEngine.StartAsync(sameDirectory));
         Assert.Contains("in use", inUse.Message, StringComparison.Ordinal);
 
-        // And neither has taken anything with it.
+        // Neither failure has disturbed the running node or leaked a resource.
         await cluster.Any.Client.PutAsync("a", "1");
         await other.StartNodeAsync(1);
     }
@@ -52,7 +52,7 @@ public sealed class StartingTests
         using var toGreen = new LoopbackProxy(cluster.PortOf(2));
         await cluster.StartNodeAsync(1, options => (options.Cluster.ClusterId, options.Cluster.InitialCluster[1].Address) = ("blue", toGreen.Address));
 
-        // Each connection is a refused attempt, and the reason is logged for the first one only.
+        // Each connection is a rejected attempt, and the reason is logged for the first one only.
         await Waiting.UntilAsync(() => toGreen.Pipes.Count >= 5);
         await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Transport").Any(line => line.Contains("belongs to cluster \"green\"", StringComparison.Ordinal)));
         Assert.Single(cluster.Loggers.LinesOf("DEngine.Transport"), line => line.Contains("it belongs to cluster \"green\"", StringComparison.Ordinal));

@@ -3,7 +3,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>A bit turns over in one engine's memory (S2): what applications and operators see of it.</summary>
+/// <summary>Tests what applications and operators see when a bit flips in one engine's memory (S2).</summary>
 public sealed class StateDivergenceTests
 {
     [Fact]

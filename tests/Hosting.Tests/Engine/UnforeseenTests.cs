@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Unexpected exceptions: they end nothing but what they have to, and no caller waits for ever.</summary>
+/// <summary>Unexpected exceptions stop only what they must, and no caller waits forever.</summary>
 public sealed class UnforeseenTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using DEngine.Network.Requests;
 
 namespace DEngine.Hosting.Tests.Load;
 
-/// <summary>What <c>dengine top</c> makes of a node's requests.</summary>
+/// <summary>Tests how <c>dengine top</c> summarizes a node's requests.</summary>
 public sealed class SamplingTests : IDisposable
 {
     private readonly RequestMeter _meter = new();
@@ -59,7 +59,7 @@ public sealed class SamplingTests : IDisposable
         {
             _meter.Sampler!.BeginSlice();
 
-            // The busy caller comes in a fixed rhythm, with which a sampler must not fall in step.
+            // The busy caller has a fixed period, which the sampler must not lock onto.
             for (int i = 0; i < Requests; i++) Record(i % 4 == 0 ? "busy" : $"10.{i}", i % 4 == 0 ? $"hot/{i}" : $"{i}/cold");
         }
 
@@ -97,7 +97,7 @@ public sealed class SamplingTests : IDisposable
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
 
-        // The first requests of a slice make its buffers.
+        // The first requests of a slice allocate its buffers.
         Assert.Equal(0, Enumerable.Range(0, 10).Min(_ => Allocated()));
     }
 

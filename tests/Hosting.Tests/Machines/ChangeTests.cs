@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>A release changes what is stored: on purpose by its hook, or by accident with another default.</summary>
+/// <summary>A release changes the stored state, either deliberately through its hook or accidentally through a changed default.</summary>
 public sealed class ChangeTests
 {
     private const string Name = "shop";
@@ -219,7 +219,7 @@ public sealed class ChangeTests
         return engine;
     }
 
-    /// <summary>A raise is refused, or does nothing, until the log has every member's new version.</summary>
+    /// <summary>Retries the version raise, which is rejected or does nothing until the log has every member's new version.</summary>
     private static Task RaiseAsync(EngineCluster cluster, int version) => EngineCluster.UntilAsync(async () =>
     {
         _ = await Record.ExceptionAsync(() => cluster.Any.RaiseVersionAsync(Name));
@@ -246,7 +246,7 @@ public sealed class ChangeTests
 
     private sealed record Remind(string Key) : ICommand<int>;
 
-    /// <summary>Its state counts the timers that have fired.</summary>
+    /// <summary>A service whose state counts the timers that have fired.</summary>
     private sealed class Reminders<TItem> : ReplicatedService<int>
         where TItem : notnull
     {

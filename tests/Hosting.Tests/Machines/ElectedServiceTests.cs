@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>Leader services of two instances without nodes. Each run goes on after its token is cancelled, until the test lets it end.</summary>
+/// <summary>Tests the leader services of two instances without nodes. Each run continues after cancellation until the test ends it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class ElectedServiceTests : IAsyncLifetime
 {

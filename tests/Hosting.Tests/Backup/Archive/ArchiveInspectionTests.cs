@@ -142,8 +142,8 @@ public sealed class ArchiveInspectionTests : IDisposable
 
     private static long LastOf(string file) => long.Parse(Path.GetFileName(file)[13..25], provider: null);
 
-    /// <summary>One span, with two runs or more behind each backup.</summary>
-    /// <returns>Its last revision.</returns>
+    /// <summary>Writes one span with two full backups, and at least two runs after each.</summary>
+    /// <returns>The span's last revision.</returns>
     private async Task<long> WriteTwoFullBackupsAsync()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
@@ -174,7 +174,7 @@ public sealed class ArchiveInspectionTests : IDisposable
         return await archive.ReadChangesAsync(filter).ToArrayAsync();
     }
 
-    /// <summary>Acts while the work is under way.</summary>
+    /// <summary>Runs an action whenever the operation reports progress.</summary>
     private sealed class Meanwhile(Action act) : IProgress<double>
     {
         public void Report(double value) => act();

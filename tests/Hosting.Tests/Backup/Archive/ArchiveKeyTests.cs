@@ -132,7 +132,7 @@ public sealed class ArchiveKeyTests : IDisposable
         Assert.Equal(files, _place.FilesOf("*"));
     }
 
-    /// <summary>Runs a lone node until it says that a new write can be restored.</summary>
+    /// <summary>Runs a single node until it reports that a new write can be restored.</summary>
     /// <returns>The revision of that write.</returns>
     private static async Task<long> WriteOneLifeAsync(EngineCluster cluster, string? keys)
     {

@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>A directory for an archive, and what tests do with the clusters that write it.</summary>
+/// <summary>A directory for an archive, with helpers for the clusters that write to it.</summary>
 internal sealed class ArchivePlace : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-archive-");
@@ -42,7 +42,7 @@ internal sealed class ArchivePlace : IDisposable
         return backup.ToArray();
     }
 
-    /// <summary>Starts the one node of a cluster from a point.</summary>
+    /// <summary>Restores a single-node cluster to a restore point and starts it.</summary>
     public async Task<EmbeddedEngine> RestoreAsync(EngineCluster cluster, RestorePoint? point, EngineServices? services = null)
     {
         await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(await SaveAsync(point, services)), cluster.OptionsOf(1).Cluster.DbRootDir, 1);

@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>An archive gives exactly the state that was asked for, or says why it cannot.</summary>
+/// <summary>An archive restores exactly the requested state, or reports why it cannot.</summary>
 public sealed class ArchiveRestoreTests : IDisposable
 {
     private readonly ArchivePlace _place = new();

@@ -6,7 +6,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>The archive has what a restore needs, at a cost that follows the data, or the cluster says what it lacks.</summary>
+/// <summary>The archive holds what a restore needs, at a cost proportional to the data, or the cluster reports what is missing.</summary>
 public sealed class ArchiveUpkeepTests : IDisposable
 {
     private const string Name = "counter";
@@ -198,7 +198,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
 
         using var archive = new BackupArchive(_place.Path);
 
-        // What retention leaves when the second backup is older than the period.
+        // Simulate what retention leaves when the second backup is older than the retention period.
         await File.WriteAllBytesAsync(_place.FilesOf("*.snap")[0] + ".monthly", []);
         foreach (string run in _place.FilesOf("*.log")) File.Delete(run);
         IReadOnlyList<RestorableSpan> spans = await _place.ListAsync();

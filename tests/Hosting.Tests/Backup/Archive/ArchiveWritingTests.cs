@@ -4,7 +4,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>The archive follows the cluster through trouble, and never holds it up.</summary>
+/// <summary>The archive keeps up with the cluster through failures, and never blocks it.</summary>
 public sealed class ArchiveWritingTests : IDisposable
 {
     private readonly ArchivePlace _place = new();

@@ -7,7 +7,7 @@ using DEngine.Tests.Releases;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>A test runs archived commands through today's code, and is told the first entry at which that differs.</summary>
+/// <summary>Tests that replaying archived commands through today's code reports the first entry whose result differs.</summary>
 public sealed class MachineReplayTests : IDisposable
 {
     private const string Name = "machine";
@@ -53,11 +53,11 @@ public sealed class MachineReplayTests : IDisposable
             Assert.Contains($"revision {found.Revision}", found.ToString(), StringComparison.Ordinal);
             Assert.NotNull(found.Command.Date);
 
-            // It is the first of the two bookings of that seat.
+            // The difference is at the first of the two bookings of that seat.
             ReplayResult stopped = Replay(() => new Hall(change), () => new Hall(), to: found.Revision - 1);
             Assert.Equal((null, 2), (stopped.Difference, stopped.Commands));
 
-            // The cluster's own checks know a range of revisions, and no command.
+            // The cluster's recorded checks identify only a range of revisions, not a command.
             ReplayDifference bounded = Replay(() => new Hall(change)).Difference!;
             Assert.Equal((ReplayDifferenceKind.RecordedCheck, null), (bounded.Kind, bounded.Command));
             Assert.InRange(found.Revision, bounded.FirstRevision, bounded.Revision);
@@ -196,7 +196,7 @@ public sealed class MachineReplayTests : IDisposable
 
     private sealed record Seats(ImmutableList<int> Taken);
 
-    /// <summary>Its changes concern seat 13 only. Seat 666 halts it.</summary>
+    /// <summary>A service whose changed behaviors affect only seat 13. Seat 666 halts it.</summary>
     private sealed class Hall : ReplicatedService<Seats>
     {
         private readonly Change _change;
@@ -219,7 +219,7 @@ public sealed class MachineReplayTests : IDisposable
         }
     }
 
-    /// <summary>Keeps each command, behind 256 KiB of blanks.</summary>
+    /// <summary>A state machine that appends each command after 256 KiB of spaces.</summary>
     private sealed class Tape(string? dropped = null, Action? onSave = null, string? echoed = null) : IStateMachine
     {
         private string _notes = new(' ', 256 << 10);

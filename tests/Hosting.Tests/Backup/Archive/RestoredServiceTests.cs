@@ -2,7 +2,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>A service that is restored from an archive has the old cluster's state, or halts and names a way out (B5).</summary>
+/// <summary>A service that is restored from an archive has the old cluster's state, or halts and names a remedy (B5).</summary>
 public sealed class RestoredServiceTests : IDisposable
 {
     private const string Name = "till";
@@ -149,7 +149,7 @@ public sealed class RestoredServiceTests : IDisposable
         }
     }
 
-    /// <summary>Its state has a new member. With a fee it has dropped the behaviour of version 1.</summary>
+    /// <summary>A later version whose state has a new member. With a fee, it no longer behaves like version 1.</summary>
     private sealed class LaterTill : ReplicatedService<LaterBooks>
     {
         public LaterTill(int fee)

@@ -4,12 +4,12 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Calls;
 
-/// <summary>An answer that the leader has is not thrown away, whatever keeps it out of the log (U12).</summary>
+/// <summary>A call response that the leader holds is not discarded, whatever keeps it out of the log (U12).</summary>
 public sealed class AnswerTests
 {
     private const string Name = "shop";
 
-    /// <summary>The bank never answers for this order.</summary>
+    /// <summary>The bank never responds for this order.</summary>
     private const int Unanswered = 9;
 
     private static readonly TimeSpan Never = TimeSpan.FromDays(1), AtOnce = TimeSpan.FromMilliseconds(1);
@@ -106,7 +106,9 @@ public sealed class AnswerTests
         Assert.Equal(expected, results.Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Makes the pending calls overdue once the log has refused their answers. A later call that is given up shows that the leader has passed the others over.</summary>
+    /// <summary>
+    /// Makes the pending calls overdue once the log has rejected their responses. Giving up a later call shows that the leader has skipped the others.
+    /// </summary>
     private static async Task PassDeadlinesAsync(EmbeddedEngine engine, Shop shop, string ended)
     {
         await Waiting.UntilAsync(async () => (await engine.GetStateMachineAsync(Name)).Calls.All(call => call.HasOutcome));
@@ -117,7 +119,7 @@ public sealed class AnswerTests
 
     private static async Task<string?> ProblemAsync(EmbeddedEngine engine) => (await engine.GetStateMachineAsync(Name)).CallHandlers[0].Problem;
 
-    /// <summary>It has one place, so each answer that waits must have given its place up.</summary>
+    /// <summary>Creates a handler with a single slot, so each waiting response must have released its slot.</summary>
     private CallHandlers Cashier(Func<int, Receipt> answer) => new CallHandlers().Add<Charge, Receipt>((charge, _, _) =>
     {
         if (charge.Order == Unanswered) throw new IOException("The bank does not answer.");

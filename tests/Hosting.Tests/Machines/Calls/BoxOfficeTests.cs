@@ -60,7 +60,7 @@ public sealed class BoxOfficeTests : IDisposable
     private static Task UntilSoldAsync(EmbeddedTestCluster cluster, int count) => Waiting.UntilAsync(() =>
         cluster.Running.All(engine => engine.StateMachine<BoxOffice>().Local.State.Bookings.Values.Count(booking => booking.Receipt is not null) == count));
 
-    /// <summary>Each guest sends the same commands whenever it is asked to, and knows only their replies.</summary>
+    /// <summary>Buys seats. Each customer sends the same commands on every call, and knows only their replies.</summary>
     private Task BuyAsync(EmbeddedTestCluster cluster, int first, int last) => Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(async seat =>
     {
         IServiceClient office = cluster.Running[seat % cluster.Running.Count].Service(Name);
@@ -80,7 +80,7 @@ public sealed class BoxOfficeTests : IDisposable
         options.Cluster.DbRootDir = root ?? options.Cluster.DbRootDir;
     });
 
-    /// <summary>While the bank is away, the requests for even seats still reach it, and only their answers are lost.</summary>
+    /// <summary>During the bank's outage, the requests for even seats still reach it, and only their responses are lost.</summary>
     private Task<Receipt> ChargeAsync(Charge charge, CallAttempt attempt, CancellationToken cancellationToken)
     {
         bool isAway = _isAway;

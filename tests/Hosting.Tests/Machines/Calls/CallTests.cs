@@ -170,7 +170,7 @@ public sealed class CallTests : IDisposable
         public Task<string> CallAsync(Charge request, CallAttempt attempt, CancellationToken cancellationToken) => Task.FromResult("paid");
     }
 
-    /// <summary>It stands for a release with a bug, which the next release mends. It runs on one node.</summary>
+    /// <summary>Represents a release with a bug that the next release fixes. It runs on one node.</summary>
     internal sealed class FragileShop() : Shop(Timeout.InfiniteTimeSpan, isFragile: true);
 
     internal class Shop : ReplicatedService<ImmutableList<string>>

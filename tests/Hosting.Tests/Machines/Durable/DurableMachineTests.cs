@@ -189,7 +189,7 @@ public sealed class DurableMachineTests
         for (int stopped = 1; stopped <= 3; stopped++) await cluster.StopNodeAsync(stopped);
         int halts = CountHalts();
 
-        // Without peers, only the files can tell the node that its state differs.
+        // Without peers, the node can learn only from the files that its state differs.
         await cluster.StartNodeAsync(node);
         await EngineCluster.UntilAsync(() => CountHalts() > halts);
 

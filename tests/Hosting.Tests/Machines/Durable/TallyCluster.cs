@@ -6,7 +6,7 @@ using DEngine.Tests.Durable;
 
 namespace DEngine.Hosting.Tests.Machines.Durable;
 
-/// <summary>What tests do with a cluster that runs a <see cref="FileTally"/>.</summary>
+/// <summary>Helpers for a cluster that runs a <see cref="FileTally"/>.</summary>
 internal static class TallyCluster
 {
     public const string Name = "tally";

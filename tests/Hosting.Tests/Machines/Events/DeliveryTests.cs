@@ -1,6 +1,6 @@
 namespace DEngine.Hosting.Tests.Handlers;
 
-/// <summary>A handler gets each event at least once and in order, with a key by which it can tell a repeat (U11).</summary>
+/// <summary>A handler gets each event at least once and in order, with a key that lets it detect a redelivery (U11).</summary>
 public sealed class DeliveryTests
 {
     [Fact]
@@ -28,7 +28,7 @@ public sealed class DeliveryTests
     [Fact]
     public async Task An_orderly_stop_records_the_call_that_it_has_waited_for()
     {
-        // This mail is on its way, and ends well although its token is cancelled.
+        // This mail is in flight, and succeeds although its token is cancelled.
         await using var cluster = new TheatreCluster { OnMail = mail => mail.Seat == 2 ? Task.WhenAny(Task.Delay(Timeout.Infinite, mail.Token)) : Task.CompletedTask };
         await cluster.StartAsync(1);
         await cluster.BuyAsync(1, 2, 3);

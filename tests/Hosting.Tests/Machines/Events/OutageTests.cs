@@ -3,7 +3,7 @@ using static DEngine.Hosting.Tests.Handlers.TheatreCluster;
 
 namespace DEngine.Hosting.Tests.Handlers;
 
-/// <summary>An outage behind a handler takes bounded memory, and ends by itself (U14).</summary>
+/// <summary>An outage of a handler's dependency takes bounded memory, and the service recovers from it on its own (U14).</summary>
 public sealed class OutageTests
 {
     private const int Bound = 4000, EventBytesMax = 200;
@@ -130,7 +130,7 @@ public sealed class OutageTests
 
     internal sealed record Asked(int Id) : IEvent;
 
-    /// <summary>It counts what is done.</summary>
+    /// <summary>A service whose state counts the Done commands.</summary>
     internal sealed class Desk : ReplicatedService<int>
     {
         public Desk()
@@ -164,7 +164,7 @@ public sealed class OutageTests
         }
     }
 
-    /// <summary>The command 0 says that something is done, and any other asks.</summary>
+    /// <summary>The command 0 counts one item as done. Any other command emits an Asked event.</summary>
     internal sealed class JsonDesk() : JsonStateMachine<int, int, bool>(0, version: 1)
     {
         protected override (int State, bool Reply) Apply(int state, int command, ApplyContext context)

@@ -101,7 +101,7 @@ public sealed class StuckHandlerTests
         Assert.Equal(0, cluster.Any.Metrics.StuckEventHandlers);
         Assert.InRange(Measure(cluster.Any, "dengine_stored_events_bytes"), 1, 2000);
 
-        // A release that has it again does not mail about the past.
+        // A release that adds the handler again sends no mail for past events.
         await cluster.Nodes.StartNodeAsync(1);
         await cluster.BuyAsync(50);
         await cluster.UntilCalledAsync(50);
