@@ -7,10 +7,10 @@ namespace DEngine.Core.Tests.PropertyTests;
 public sealed class RecoveryPropertyTests
 {
     [Fact]
-    public void A_node_accepts_a_loss_only_when_the_answers_of_its_members_allow_it() => Seeds.Check(300, LossProperty.Run);
+    public void A_node_accepts_a_loss_only_when_the_responses_of_its_members_allow_it() => Seeds.Check(300, LossProperty.Run);
 
     [Fact]
-    public void A_node_that_comes_back_recovers_as_soon_as_it_may_and_no_sooner() => Seeds.Check(300, ReturnProperty.Run);
+    public void A_returning_node_ends_its_recovery_as_soon_as_it_may_and_no_sooner() => Seeds.Check(300, ReturnProperty.Run);
 
     [Fact]
     public void A_leader_counts_only_peers_that_have_their_data() => Seeds.Check(300, CountingProperty.Run);
@@ -19,8 +19,8 @@ public sealed class RecoveryPropertyTests
     public void Entries_for_a_gap_never_replace_committed_or_matched_entries() => Seeds.Check(300, PutBackProperty.Run);
 
     [Fact]
-    public void A_node_with_gaps_gets_back_all_that_its_peers_have_together() => Seeds.Check(300, GapProperty.Run);
+    public void A_node_with_gaps_recovers_everything_that_its_peers_have_between_them() => Seeds.Check(300, GapProperty.Run);
 
     [Fact]
-    public void A_start_joins_a_log_only_with_a_snapshot_of_the_same_history() => Seeds.Check(300, JoiningProperty.Run);
+    public void Startup_joins_a_log_only_with_a_snapshot_of_the_same_history() => Seeds.Check(300, JoiningProperty.Run);
 }

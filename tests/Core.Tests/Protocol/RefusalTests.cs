@@ -17,7 +17,7 @@ public sealed class RefusalTests
     };
 
     [Fact]
-    public void The_bytes_of_a_refusal_never_change()
+    public void The_encoding_of_a_rejection_never_changes()
     {
         byte[] bytes = Convert.FromHexString("FE18" + "0108000200000000000000" + "02040073686F70" + "030B004D61696C65723A536F6C64" + "0408000700000000000000" + "0508000000000000010000");
         Assert.Equal(bytes, Bound.Encode());
@@ -25,11 +25,11 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public void A_fact_that_a_later_release_adds_is_passed_over() =>
+    public void A_field_that_a_later_release_adds_is_skipped() =>
         Assert.Equal(Bound, RejectionCodec.Read(OperationOutcome.StorageFull, [.. Bound.Encode(), 99, 2, 0, 1, 2]));
 
     [Fact]
-    public void A_reply_of_the_application_is_never_taken_for_a_refusal()
+    public void An_application_reply_is_never_mistaken_for_a_rejection()
     {
         Assert.Null(RejectionCodec.Read(OperationOutcome.Applied, Bound.Encode()));
         Assert.Equal(Bound.Encode(), RejectionCodec.ForLegacyRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
@@ -39,7 +39,7 @@ public sealed class RefusalTests
     [InlineData(CommandStatus.Overloaded, (byte)RejectionCause.MemoryInUse, "memory")]
     [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.MemoryBudget, "memory")]
     [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.LargeDeletion, "deletion")]
-    public void Releases_before_causes_keep_their_words(CommandStatus status, byte cause, string word)
+    public void Releases_that_predate_rejection_causes_still_get_their_original_reply_text(CommandStatus status, byte cause, string word)
     {
         ReadOnlySpan<byte> reply = RejectionCodec.ForLegacyRelease(status, new Rejection(status, (RejectionCause)cause).Encode());
         Assert.Equal(word, System.Text.Encoding.ASCII.GetString(reply));
@@ -47,5 +47,5 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public void A_long_mistake_makes_no_long_refusal() => Assert.InRange(Rejection.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
+    public void A_long_error_message_does_not_produce_a_long_rejection() => Assert.InRange(Rejection.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
 }

@@ -37,7 +37,7 @@ public sealed class AllocationTests
     private long _index;
 
     [Fact]
-    public void Reading_allocates_only_the_records_that_it_gives()
+    public void Reading_allocates_only_the_records_that_it_returns()
     {
         Fill();
         var records = new List<KeyValueRecord>(256);
@@ -93,7 +93,7 @@ public sealed class AllocationTests
     }
 
     [Fact]
-    public void Answering_a_retry_allocates_nothing()
+    public void Replying_to_a_retry_allocates_nothing()
     {
         Entry[] entries = SessionEntries(64);
         ApplyAll(entries);

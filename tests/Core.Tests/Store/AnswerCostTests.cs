@@ -44,7 +44,7 @@ public sealed class AnswerCostTests
     }
 
     [Fact]
-    public void An_unread_page_says_what_the_read_one_has()
+    public void An_unread_page_reports_the_same_counts_and_revision_as_a_page_that_was_read()
     {
         for (int key = 0; key < 10; key++) _store.Do(Put($"{key}", new byte[1000]));
         var query = new StoreQuery.Ranges([new(KeyRange.All, new() { Limit = 7, WithCount = true })]) { Memory = new Memory(5000) };
@@ -103,7 +103,7 @@ public sealed class AnswerCostTests
 
     /// <summary>The model lists the writes of every possible execution of a transaction, and compares them pairwise.</summary>
     [Fact]
-    public void A_transaction_is_refused_just_if_one_of_its_runs_would_change_a_key_twice()
+    public void A_transaction_is_rejected_exactly_if_one_of_its_executions_would_change_a_key_twice()
     {
         var random = new Random(1);
         string Key() => $"{(char)('a' + random.Next(20))}";

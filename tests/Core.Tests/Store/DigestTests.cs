@@ -47,7 +47,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void Another_entry_gives_another_digest_for_ever()
+    public void A_different_entry_changes_all_later_digests()
     {
         var one = new ApplierDriver(new KeyValueStore());
         var other = new ApplierDriver(new KeyValueStore());
@@ -63,7 +63,7 @@ public sealed class DigestTests
 
     /// <summary>The reply cannot reveal the difference here, because a put returns its revision whatever its effect was.</summary>
     [Fact]
-    public void Another_effect_of_the_same_entry_gives_another_digest()
+    public void A_different_effect_of_the_same_entry_gives_a_different_digest()
     {
         var store = new KeyValueStore();
         var one = new ApplierDriver(store);
@@ -82,7 +82,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void A_reply_that_differs_gives_another_digest()
+    public void A_different_reply_gives_a_different_digest()
     {
         var one = new ApplierDriver(new RecordingStateMachine());
         var other = new ApplierDriver(new Answering());
@@ -93,7 +93,7 @@ public sealed class DigestTests
 
     /// <summary>After any sequence of changes, the incrementally updated sum equals the sum over the current records.</summary>
     [Property(MaxTest = 60)]
-    public Property The_digest_of_a_store_is_that_of_its_records_alone() => Prop.ForAll(
+    public Property The_digest_of_a_store_depends_only_on_its_records() => Prop.ForAll(
         ArbMap.Default.ArbFor<DoNotSize<ulong>>(), Gen.Choose(0, 400).ToArbitrary(), (seed, count) =>
         {
             var random = new DeterministicRandom(seed.Item);
@@ -114,7 +114,7 @@ public sealed class DigestTests
         });
 
     [Fact]
-    public void Memory_that_has_changed_by_itself_is_not_written_into_a_snapshot()
+    public void Corrupted_memory_is_not_written_into_a_snapshot()
     {
         var store = new KeyValueStore();
         var driver = new ApplierDriver(store);
@@ -126,7 +126,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void A_snapshot_whose_records_are_not_what_it_says_is_refused()
+    public void A_snapshot_whose_records_do_not_match_its_digest_is_rejected()
     {
         var driver = new ApplierDriver(new KeyValueStore());
         driver.Send(0, 0, Put("k", "value"));
@@ -141,7 +141,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void A_snapshot_without_a_digest_is_not_put_in_place()
+    public void A_snapshot_without_a_digest_is_not_installed()
     {
         var driver = new ApplierDriver(new KeyValueStore());
         Assert.Throws<InvalidDataException>(() => driver.Applier.Restore(driver.Applier.BeginRestore(), new LogPosition(1, 5)));
@@ -166,7 +166,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void What_was_before_a_snapshot_is_forgotten()
+    public void Digests_from_before_a_snapshot_are_forgotten()
     {
         var digests = new AppliedDigests();
         for (ulong i = 1; i <= 2000; i++) digests.Add(i);

@@ -50,7 +50,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void A_compaction_that_overtakes_a_read_takes_nothing_from_it()
+    public void A_compaction_does_not_affect_a_read_that_holds_an_earlier_root()
     {
         long first = _store.Do(Put("a", "1")).Index;
         _store.Do(Put("a", "2"));
@@ -63,7 +63,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void A_snapshot_is_the_same_though_a_compaction_comes_before_it_is_written()
+    public void A_snapshot_is_unchanged_by_a_compaction_between_its_capture_and_its_write()
     {
         for (int i = 0; i < 40; i++) _store.Do(i % 4 == 0 ? Delete($"k{i % 3}") : Put($"k{i % 3}", $"{i}"));
         List<byte[]> undisturbed = StoreDriver.PiecesOf(_store.Store.Capture());

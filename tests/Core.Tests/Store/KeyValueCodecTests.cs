@@ -22,7 +22,7 @@ public sealed class KeyValueCodecTests
         });
 
     [Property(MaxTest = 5_000, EndSize = 60)]
-    public Property Any_bytes_are_a_command_that_writes_them_back_or_none() =>
+    public Property Arbitrary_bytes_are_rejected_or_decode_to_a_command_that_encodes_to_the_same_bytes() =>
         Prop.ForAll(RandomBytes(), bytes =>
         {
             if (!KeyValueCommand.TryRead(bytes, out KeyValueCommand command)) return true;
@@ -32,7 +32,7 @@ public sealed class KeyValueCodecTests
         });
 
     [Fact]
-    public void A_command_cut_short_or_with_wild_lengths_is_refused()
+    public void A_command_that_is_truncated_or_has_invalid_lengths_is_rejected()
     {
         byte[] bytes = new byte[KeyValueCommand.CompareAndSwap([1, 2], [3], []).Size];
         KeyValueCommand.CompareAndSwap([1, 2], [3], []).Write(bytes);
@@ -71,7 +71,7 @@ public sealed class KeyValueCodecTests
     }
 
     [Property(MaxTest = 5_000, EndSize = 60)]
-    public Property Any_bytes_are_a_reply_that_writes_them_back_or_none() =>
+    public Property Arbitrary_bytes_are_rejected_or_decode_to_a_reply_that_encodes_to_the_same_bytes() =>
         Prop.ForAll(RandomBytes(), bytes =>
         {
             if (!KeyValueReply.TryRead(bytes, out KeyValueReply reply)) return true;
@@ -81,7 +81,7 @@ public sealed class KeyValueCodecTests
         });
 
     [Fact]
-    public void Writing_into_too_small_a_span_is_refused()
+    public void Writing_into_too_small_a_span_throws()
     {
         Assert.Throws<ArgumentException>(() => KeyValueCommand.Put([1], [2]).Write(new byte[6]));
         Assert.Throws<ArgumentException>(() => default(KeyValueReply).Write(new byte[9]));
@@ -89,7 +89,7 @@ public sealed class KeyValueCodecTests
     }
 
     [Property(MaxTest = 5_000, EndSize = 60)]
-    public Property Any_bytes_are_an_envelope_that_writes_them_back_or_none() =>
+    public Property Arbitrary_bytes_are_rejected_or_decode_to_an_envelope_that_encodes_to_the_same_bytes() =>
         Prop.ForAll(RandomBytes(), bytes =>
         {
             if (!SessionEnvelope.TryRead(bytes, out SessionEnvelope envelope)) return true;

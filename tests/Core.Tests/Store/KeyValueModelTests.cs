@@ -91,7 +91,7 @@ public sealed class KeyValueModelTests
     }
 
     [Property(MaxTest = 150, EndSize = 300)]
-    public Property Every_scan_is_the_model_s() =>
+    public Property Every_scan_matches_the_model() =>
         Prop.ForAll(Numbers(), numbers =>
         {
             var driver = new KeyValueDriver();

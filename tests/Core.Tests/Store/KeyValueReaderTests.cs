@@ -19,7 +19,7 @@ public sealed class KeyValueReaderTests
     private long _viewsRead;
 
     [Fact]
-    public void Readers_see_whole_runs_only_sorted_and_never_go_back()
+    public void Readers_see_only_complete_runs_with_sorted_keys_and_never_an_older_state()
     {
         for (int i = 0; i < Accounts; i++) PutBalance(i, InitialBalance);
         _driver.Publish();

@@ -46,7 +46,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_command_that_makes_no_sense_is_answered_and_changes_nothing()
+    public void An_invalid_command_returns_Invalid_and_changes_nothing()
     {
         _driver.Put([1], [1]);
         ulong before = _driver.Store.ComputeDigest();
@@ -69,7 +69,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void The_store_keeps_bytes_of_its_own()
+    public void The_store_keeps_its_own_copy_of_a_commands_bytes()
     {
         byte[] command = new byte[KeyValueCommand.Put([1], [2]).Size];
         KeyValueCommand.Put([1], [2]).Write(command);
@@ -98,7 +98,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_scan_goes_on_after_the_last_key_of_the_page_before()
+    public void A_scan_continues_after_the_last_key_of_the_previous_page()
     {
         foreach (string key in (string[])["a", "b/1", "b/2", "b/3", "b0", "c"]) _driver.Put(Encoding.ASCII.GetBytes(key), [1]);
         KeyValueView view = _driver.Publish();

@@ -14,14 +14,14 @@ public sealed class LeaseLimitTests
     private LeaseTable Leases => ((IStore)_store.Store).Engine.Leases;
 
     [Fact]
-    public void Keys_with_a_time_to_live_keep_no_lease_from_being_granted_from_level_0_3_on()
+    public void Keys_with_a_TTL_do_not_count_against_the_lease_limit_from_level_0_3_on()
     {
         Fill(StoreLimits.LeasesMax, isImplicit: true);
         Assert.Equal([StoreStatus.TooManyLeases, StoreStatus.Ok], [Grant(FeatureLevel.Second), Grant(FeatureLevel.Third)]);
     }
 
     [Fact]
-    public void Granted_leases_are_limited_and_one_that_ends_makes_room()
+    public void Granted_leases_are_limited_and_revoking_one_frees_capacity()
     {
         Fill(StoreLimits.LeasesMax - 1, isImplicit: false);
         Assert.Equal(StoreStatus.Ok, Apply(new StoreCommand.Renew([1]), FeatureLevel.Third));

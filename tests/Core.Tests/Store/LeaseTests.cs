@@ -8,7 +8,7 @@ public sealed class LeaseTests
     private readonly StoreDriver _store = new();
 
     [Fact]
-    public void Time_between_two_leaders_does_not_count_and_a_new_leader_does_not_start_anew()
+    public void Time_between_two_leaders_does_not_count_and_a_new_leader_does_not_restart_the_TTL()
     {
         _store.Do(Put("a", "", new() { TimeToLive = TimeSpan.FromSeconds(5) }));
         _store.Pass(2);
@@ -22,7 +22,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_leader_that_was_frozen_does_not_end_all_leases_at_once()
+    public void A_leader_that_was_frozen_does_not_immediately_expire_leases()
     {
         _store.Do(Put("a", "", new() { TimeToLive = TimeSpan.FromSeconds(10) }));
         _store.Pass(3600);
@@ -52,7 +52,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Keys_that_are_put_with_a_time_to_live_again_and_again_leave_no_leases_behind()
+    public void Repeated_puts_with_a_TTL_do_not_leak_leases()
     {
         for (int i = 0; i < 10; i++) _store.Do(Put("a", "", new() { TimeToLive = TimeSpan.FromHours(1) }));
         Assert.Single(_store.Root.Leases);

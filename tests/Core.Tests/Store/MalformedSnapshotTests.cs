@@ -17,7 +17,7 @@ public sealed class MalformedSnapshotTests
     [InlineData(false, 1, 2, 0L, 1L, 1L)]
     [InlineData(false, 1, 2, 2L, 1L, 1L)]
     [InlineData(false, 1, 2, 1L, 1L, 0L)]
-    public void A_record_is_read_only_if_it_is_whole_and_each_field_is_in_its_range(bool isRead, int key, int value, long created, long modified, long version)
+    public void A_record_is_read_only_if_it_is_complete_and_each_field_is_in_its_range(bool isRead, int key, int value, long created, long modified, long version)
     {
         byte[] bytes = [.. Of(key), .. Of(value), .. Of(created), .. Of(modified), .. Of(version), 1, 2, 3];
         for (int length = 0; length <= bytes.Length; length++)
@@ -28,7 +28,7 @@ public sealed class MalformedSnapshotTests
     }
 
     [Fact]
-    public void Sessions_are_read_only_if_they_are_whole_in_order_and_within_the_options()
+    public void Sessions_are_read_only_if_they_are_complete_in_order_and_within_the_configured_limits()
     {
         Read(Session(1, 5, Reply(1), Reply(4, commandBytes: 0)), Session(2, 6));
         Refuse(Session(0, 5));

@@ -58,7 +58,7 @@ public sealed class SlabTests
     [InlineData(33)]
     [InlineData(2047)]
     [InlineData(2048)]
-    public void What_a_caller_is_given_keeps_no_more_memory_than_its_key_and_value(int valueBytes)
+    public void An_entry_returned_to_a_caller_retains_no_more_memory_than_its_key_and_value(int valueBytes)
     {
         var store = new StoreDriver();
         for (int round = 0; round < 2; round++) store.Do(Enumerable.Range(0, 10).Select(key => Put($"k{key}", new byte[valueBytes])));

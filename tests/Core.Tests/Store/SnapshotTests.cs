@@ -15,7 +15,7 @@ public sealed class SnapshotTests
     /// All replicated state is restored as it was captured, whatever was applied afterwards, and then evolves in the same way.
     /// </summary>
     [Property(MaxTest = 60)]
-    public Property What_is_restored_is_what_was_captured_and_goes_on_alike() => Prop.ForAll(
+    public Property A_restored_state_equals_the_captured_one_and_evolves_identically() => Prop.ForAll(
         ArbMap.Default.ArbFor<DoNotSize<ulong>>(), Gen.Choose(0, 600).ToArbitrary(), (seed, count) =>
         {
             ApplierDriver original = new(new KeyValueStore(), sessionsMax: 6, window: 8);
@@ -61,7 +61,7 @@ public sealed class SnapshotTests
 
     /// <summary>Corrupts a byte of a remembered reply, so that the sessions still parse.</summary>
     [Fact]
-    public void Sessions_that_are_not_what_was_written_are_refused()
+    public void Corrupt_sessions_in_a_snapshot_are_rejected()
     {
         var driver = new ApplierDriver(new KeyValueStore());
         ulong session = driver.Register();
@@ -77,7 +77,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_never_takes_the_state_back()
+    public void A_snapshot_never_rolls_the_state_back()
     {
         var driver = new ApplierDriver(new KeyValueStore());
         driver.Register();
@@ -91,7 +91,7 @@ public sealed class SnapshotTests
     [InlineData(SnapshotSection.State, "FFFFFFFF00000000000000000000000000000000000000000000000000000000")]
     [InlineData(SnapshotSection.End, "")]
     [InlineData((SnapshotSection)77, "")]
-    public void What_is_no_snapshot_is_refused_in_words(SnapshotSection section, string piece)
+    public void An_invalid_snapshot_piece_is_rejected_with_a_message(SnapshotSection section, string piece)
     {
         SnapshotRestore restore = new ApplierDriver(new KeyValueStore()).Applier.BeginRestore();
         Assert.NotEmpty(Assert.Throws<InvalidDataException>(() => restore.Read(section, Convert.FromHexString(piece))).Message);

@@ -7,7 +7,7 @@ public sealed class StateHashTests
 {
     /// <summary>For every length up to a few stripes, each flipped bit gives a distinct digest.</summary>
     [Fact]
-    public void Every_bit_of_a_string_counts()
+    public void Every_bit_of_a_string_affects_the_digest()
     {
         for (int length = 0; length <= 100; length++)
         {
@@ -23,7 +23,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void Where_a_string_ends_counts()
+    public void String_boundaries_affect_the_digest()
     {
         byte[] bytes = new byte[100];
         Assert.Equal(101, Enumerable.Range(0, 101).Select(length => Of(bytes.AsSpan(0, length))).Distinct().Count());
@@ -42,7 +42,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void A_number_counts_as_its_eight_bytes()
+    public void A_number_hashes_like_its_eight_bytes()
     {
         var random = new Random(1);
         StateHash numbers = default, strings = default;

@@ -21,7 +21,7 @@ public sealed class StoreLoadTests
     public StoreLoadTests() => Start(new StoreBounds { HistoryRevisionsMax = 1, HistoryAgeMin = TimeSpan.Zero });
 
     [Fact]
-    public void Expiry_keeps_up_with_writers_that_add_more_in_a_round_trip_than_one_entry_ends()
+    public void Expiry_keeps_up_with_writers_that_add_more_leases_in_a_round_trip_than_one_entry_expires()
     {
         const int PerRound = 10 * 128;
         var brief = new PutOptions { TimeToLive = TimeSpan.FromMilliseconds(100) };
@@ -36,7 +36,7 @@ public sealed class StoreLoadTests
     }
 
     [Fact]
-    public void A_burst_of_leases_ends_with_pauses_for_other_writes()
+    public void A_burst_of_leases_expires_with_pauses_for_other_writes()
     {
         Start(new StoreBounds());
         var brief = new PutOptions { TimeToLive = TimeSpan.FromMilliseconds(100) };
@@ -64,7 +64,7 @@ public sealed class StoreLoadTests
     }
 
     [Fact]
-    public void With_an_interval_revisions_are_counted_only_so_often_and_none_too_many_is_dropped()
+    public void With_an_interval_the_revision_limit_is_enforced_only_once_per_interval_and_drops_no_extra_revision()
     {
         Start(new StoreBounds { HistoryRevisionsMax = 64, HistoryRevisionsInterval = TimeSpan.FromMinutes(5) });
         for (int interval = 0; interval < 2; interval++)

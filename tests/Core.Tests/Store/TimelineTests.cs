@@ -19,7 +19,7 @@ public sealed class TimelineTests
     private readonly Replica _replica = new();
 
     [Fact]
-    public void A_whole_second_is_exact_and_a_time_among_the_changes_of_one_second_is_refused_with_the_nearest()
+    public void A_time_on_a_second_boundary_is_exact_and_one_among_the_changes_of_a_second_is_rejected_with_the_nearest_times()
     {
         long begin = _replica.RecordDate(Start);
         long first = _replica.Put(after: 1200), second = _replica.Put(after: 800), third = _replica.Put(after: 1);
@@ -34,7 +34,7 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void A_time_that_the_date_has_passed_twice_is_refused_and_one_without_a_leader_is_not()
+    public void A_time_that_the_date_has_passed_twice_is_rejected_and_one_without_a_leader_is_not()
     {
         _replica.RecordDate(Start);
         long early = _replica.Put(after: 5 * Second);
@@ -50,7 +50,7 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void A_clock_that_was_years_ahead_for_a_moment_spoils_no_later_time_with_a_leader()
+    public void A_clock_that_was_briefly_years_ahead_does_not_affect_later_times_that_had_a_leader()
     {
         _replica.RecordDate(Start);
         _replica.Wait(Second);
@@ -69,7 +69,7 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void Years_of_changes_take_bounded_room_and_old_times_get_coarse_but_never_wrong()
+    public void Years_of_changes_take_bounded_space_and_old_times_get_coarse_but_never_wrong()
     {
         _replica.RecordDate(Start);
         List<(long DateMs, long Revision)> changes = [];
@@ -119,7 +119,7 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void Below_feature_level_0_4_nothing_is_kept_and_revisions_from_then_have_no_time()
+    public void Below_feature_level_0_4_no_times_are_recorded_and_revisions_from_then_have_no_time()
     {
         _replica.Level = FeatureLevel.Third;
         _replica.RecordDate(Start);

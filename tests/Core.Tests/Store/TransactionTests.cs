@@ -11,7 +11,7 @@ public sealed class TransactionTests
     private readonly StoreDriver _store = new();
 
     [Fact]
-    public void Conditions_see_the_state_before_and_gets_see_the_writes_before_them()
+    public void Conditions_see_the_state_before_the_transaction_and_gets_see_its_earlier_writes()
     {
         _store.Do(Put("a", "1"), Put("b", "1"));
         TxnResult result = _store.Commit(Do(
@@ -37,7 +37,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_refused_transaction_changes_nothing()
+    public void A_rejected_transaction_changes_nothing()
     {
         long old = _store.Do(Put("a", "1")).Index;
         _store.Apply(new StoreCommand.Compact(_store.Do(Put("a", "2")).Index));
@@ -87,7 +87,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void What_is_beyond_a_limit_is_refused_before_it_is_sent_and_again_in_the_log()
+    public void A_transaction_beyond_a_limit_is_rejected_before_it_is_sent_and_again_in_the_log()
     {
         Txn deep = Do(Put("a", ""));
         for (int i = 0; i < StoreLimits.DepthMax; i++) deep = Do(deep);
@@ -103,7 +103,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Any_damaged_command_is_applied_or_refused_and_leaves_a_store_that_can_be_saved()
+    public void Any_corrupt_command_is_applied_or_rejected_and_leaves_a_store_that_can_be_saved()
     {
         var random = new Random(1);
         StoreCommand[] commands =

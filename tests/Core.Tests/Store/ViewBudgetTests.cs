@@ -127,7 +127,7 @@ public sealed class ViewBudgetTests
     }
 
     [Fact]
-    public void The_reader_of_a_revoked_view_goes_on_by_history_until_that_is_compacted()
+    public void The_reader_of_a_revoked_view_continues_from_history_until_that_is_compacted()
     {
         long revision = _driver.Do(Put("key", "then")).Index;
         var reader = new RevisionView(() => Store.Open(ViewOptions.Revocable), revision);

@@ -34,7 +34,7 @@ public sealed class WatchCostTests
     });
 
     [Fact]
-    public void A_busy_key_is_not_followed_back_again_for_each_read()
+    public void The_history_of_a_busy_key_is_not_traversed_again_for_each_read()
     {
         var store = new StoreDriver();
         for (int i = 0; i < 10_000; i++)
@@ -62,7 +62,7 @@ public sealed class WatchCostTests
     }
 
     [Fact]
-    public void A_compaction_that_overtakes_a_search_takes_no_event_from_it()
+    public void A_compaction_does_not_remove_events_from_a_search_that_holds_an_earlier_root()
     {
         var store = new StoreDriver();
         for (int i = 0; i < 60; i++) store.Do(Put(i % 10 == 9 ? "own" : "other", ""));

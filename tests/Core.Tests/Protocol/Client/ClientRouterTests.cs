@@ -17,7 +17,7 @@ public sealed class ClientRouterTests
     public ClientRouterTests() => _router = new ClientRouter(3, Options, _nodes, new DeterministicRandom(7));
 
     [Fact]
-    public void An_endpoint_that_does_not_greet_has_company_and_the_first_to_greet_wins()
+    public void A_second_endpoint_is_dialled_when_the_first_is_slow_and_the_first_to_complete_its_handshake_wins()
     {
         Pass(TimeSpan.Zero);
         Assert.Single(_nodes.Dialled);
@@ -42,7 +42,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void Endpoints_that_refuse_are_dialled_in_turn_with_pauses_that_grow_to_a_limit()
+    public void Endpoints_that_close_the_connection_are_dialled_in_turn_with_a_capped_backoff()
     {
         for (int i = 0; i < 20; i++)
         {
@@ -57,7 +57,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void What_was_sent_over_a_connection_that_broke_is_sent_again_over_the_next_and_never_called_undone()
+    public void A_command_sent_over_a_broken_connection_is_resent_over_the_next_and_never_reported_as_not_applied()
     {
         Open();
         Submit(1);
@@ -72,7 +72,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void Writes_that_have_backed_off_find_a_new_leader_soon_and_only_one_of_them_asks_that_often()
+    public void Writes_that_have_backed_off_find_a_new_leader_soon_without_all_of_them_retrying_often()
     {
         Open();
         int answered = _nodes.Sent.Count;
@@ -92,7 +92,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void What_was_never_sent_has_certainly_not_happened()
+    public void A_command_that_was_never_sent_is_reported_as_not_applied()
     {
         Open();
         Lose();
@@ -106,7 +106,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void An_answer_over_a_connection_that_was_left_is_ignored()
+    public void A_response_over_an_abandoned_connection_is_ignored()
     {
         Open();
         Submit(1);
@@ -122,7 +122,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void A_node_that_leaves_requests_unanswered_is_left_for_another()
+    public void The_router_switches_away_from_a_node_that_does_not_respond()
     {
         Open();
         Submit(1);
@@ -136,7 +136,7 @@ public sealed class ClientRouterTests
     [Theory]
     [InlineData(CommandStatus.NoLeader)]
     [InlineData(CommandStatus.Unknown)]
-    public void A_node_that_finds_no_leader_is_left_for_another_however_many_eventual_reads_it_answers(CommandStatus status)
+    public void The_router_switches_away_from_a_leaderless_node_even_if_it_serves_eventual_reads(CommandStatus status)
     {
         Open();
         Submit(1);
@@ -153,7 +153,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void A_node_that_is_left_names_the_leader_that_is_dialled_next()
+    public void The_router_next_dials_the_leader_named_by_the_node_that_it_leaves()
     {
         for (int node = 1; node <= 3; node++)
         {
@@ -172,7 +172,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void A_read_is_asked_again_until_its_deadline_and_an_overloaded_node_ends_it()
+    public void A_read_is_retried_until_its_deadline_unless_the_node_is_overloaded()
     {
         Open();
         _router.Read(1, ReadConsistency.Linearizable, _now + RequestTimeout, _now);
@@ -188,7 +188,7 @@ public sealed class ClientRouterTests
     }
 
     [Fact]
-    public void A_router_that_stops_gives_everything_back_and_hangs_up()
+    public void A_stopped_router_completes_all_requests_and_disconnects()
     {
         Open();
         Submit(1);

@@ -30,7 +30,7 @@ public sealed class HomeClusterTests
 
     [Theory]
     [MemberData(nameof(Emptied))]
-    public void An_emptied_founder_is_refused_while_one_member_answers_and_followed_when_none_does(HistoryId history)
+    public void A_wiped_founder_is_rejected_while_one_member_responds_and_followed_when_none_does(HistoryId history)
     {
         Run(60, (11, history), (2, Home), null);
         Assert.Equal([2UL], _used);
@@ -41,7 +41,7 @@ public sealed class HomeClusterTests
     }
 
     [Fact]
-    public void A_recovered_node_is_followed_at_once_although_an_old_member_runs()
+    public void A_recovered_node_is_followed_immediately_although_an_old_member_is_running()
     {
         Run(1, (11, Restored), (2, Home), null);
         Assert.Contains(11UL, _used);
@@ -56,14 +56,14 @@ public sealed class HomeClusterTests
     }
 
     [Fact]
-    public void A_member_that_the_client_has_not_heard_of_and_one_that_names_no_history_are_used()
+    public void The_client_uses_an_unknown_member_and_a_member_that_reports_no_history()
     {
         Run(1, (4, Home), (2, HistoryId.None), null);
         Assert.Equal([2UL, 4UL], _used.Order());
     }
 
     [Fact]
-    public void A_node_that_is_not_among_the_members_that_it_names_is_left()
+    public void The_client_disconnects_from_a_node_that_is_missing_from_its_own_member_list()
     {
         Assert.True(_router.OnMembers(1, [], _now));
         Assert.Empty(_nodes.HungUp);

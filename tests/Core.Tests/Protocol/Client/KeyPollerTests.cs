@@ -8,7 +8,7 @@ public sealed class KeyPollerTests
     private readonly KeyPoller _poller = new(At(10), createRevision: 40, seenAt: 50, At(3));
 
     [Fact]
-    public void A_key_is_given_up_a_time_to_live_after_its_last_confirmed_read_was_sent()
+    public void A_key_is_given_up_one_TTL_after_its_last_confirmed_read_was_sent()
     {
         _poller.OnRead(sentAt: At(6), revision: 60, createRevision: 40);
 
@@ -16,7 +16,7 @@ public sealed class KeyPollerTests
     }
 
     [Fact]
-    public void An_answer_from_before_the_key_was_seen_neither_ends_nor_confirms_it()
+    public void A_response_from_before_the_key_was_seen_neither_ends_nor_confirms_it()
     {
         _poller.OnRead(sentAt: At(4), revision: 39, createRevision: 0);
         _poller.OnRead(sentAt: At(6), revision: 45, createRevision: 40);

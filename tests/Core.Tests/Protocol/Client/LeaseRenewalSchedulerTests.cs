@@ -21,7 +21,7 @@ public sealed class LeaseRenewalSchedulerTests
     }
 
     [Fact]
-    public void An_answer_that_comes_after_the_loss_brings_nothing_back()
+    public void A_response_that_arrives_after_the_lease_is_lost_does_not_revive_it()
     {
         RunUntil(At(270));
 
@@ -34,7 +34,7 @@ public sealed class LeaseRenewalSchedulerTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(60, false)]
-    public void A_late_renewal_goes_to_another_node_unless_answers_have_been_slow_before(int grantSeconds, bool leaves)
+    public void A_late_renewal_goes_to_another_node_unless_responses_have_been_slow_before(int grantSeconds, bool leaves)
     {
         var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
         Assert.Equal(LeaseSteps.Renew, keeper.Tick(At(100)));
@@ -45,7 +45,7 @@ public sealed class LeaseRenewalSchedulerTests
     [Theory]
     [InlineData(26)]
     [InlineData(99)]
-    public void A_silent_node_is_left_in_time_although_the_grant_was_slow(int grantSeconds)
+    public void The_scheduler_leaves_a_silent_node_in_time_although_the_grant_was_slow(int grantSeconds)
     {
         var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
         keeper.Tick(At(100));
@@ -69,7 +69,7 @@ public sealed class LeaseRenewalSchedulerTests
     }
 
     [Fact]
-    public void A_revocation_is_owed_for_longer_than_the_lease_lives_but_not_for_ever()
+    public void A_revocation_is_retried_for_longer_than_the_TTL_but_not_forever()
     {
         TimeSpan last = At(2);
         _keeper.Release(last);

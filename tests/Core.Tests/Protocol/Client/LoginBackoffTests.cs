@@ -7,13 +7,13 @@ public sealed class LoginBackoffTests
     private readonly LoginBackoff _backoff = new();
 
     [Fact]
-    public void A_refused_password_is_tried_ever_more_seldom_but_not_given_up() => Assert.Equal([0, 1, 3, 7, 15, 31, 47], SecondsOfTries(_backoff.OnRejected, seconds: 60));
+    public void A_rejected_password_is_retried_with_backoff_and_never_given_up() => Assert.Equal([0, 1, 3, 7, 15, 31, 47], SecondsOfTries(_backoff.OnRejected, seconds: 60));
 
     [Fact]
-    public void A_password_that_was_not_looked_at_is_tried_each_second() => Assert.Equal([0, 1, 2, 3], SecondsOfTries(_backoff.OnOverloaded, seconds: 4));
+    public void A_password_that_an_overloaded_node_did_not_check_is_retried_every_second() => Assert.Equal([0, 1, 2, 3], SecondsOfTries(_backoff.OnOverloaded, seconds: 4));
 
     [Fact]
-    public void A_login_that_succeeds_ends_the_pauses()
+    public void Successful_authentication_resets_the_backoff()
     {
         _ = SecondsOfTries(_backoff.OnRejected, seconds: 60);
         _backoff.OnAccepted();

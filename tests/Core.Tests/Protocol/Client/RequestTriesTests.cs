@@ -10,11 +10,11 @@ public sealed class RequestTriesTests
     [Theory]
     [InlineData(true, TryStep.Unknown)]
     [InlineData(false, TryStep.Again)]
-    public void What_was_sent_without_an_answer_is_repeated_only_if_it_changes_nothing(bool changes, TryStep expected) =>
+    public void A_request_that_got_no_response_is_retried_only_if_it_changes_nothing(bool changes, TryStep expected) =>
         Assert.Equal(expected, new RequestTries(3, changes, first: 0, Deadline).After(TryEnd.Broken));
 
     [Fact]
-    public void Endpoints_are_asked_in_turn_with_a_pause_when_each_has_had_its_turn()
+    public void Endpoints_are_tried_in_turn_with_a_pause_after_each_round()
     {
         var tries = new RequestTries(3, changes: true, first: 2, Deadline);
         var asked = new List<(int Endpoint, TryStep Step)>();
@@ -23,7 +23,7 @@ public sealed class RequestTriesTests
     }
 
     [Fact]
-    public void A_node_that_an_answer_names_is_asked_without_a_pause()
+    public void A_node_that_a_response_names_is_tried_without_a_pause()
     {
         var tries = new RequestTries(1, changes: true, first: 0, Deadline);
         Assert.Equal(TryStep.AgainLater, tries.After(TryEnd.Refused));
@@ -41,7 +41,7 @@ public sealed class RequestTriesTests
     }
 
     [Fact]
-    public void A_long_timeout_outlasts_a_slow_way()
+    public void A_long_timeout_allows_for_a_slow_network_path()
     {
         var tries = new RequestTries(1, changes: true, first: 0, TimeSpan.FromSeconds(40));
         TimeSpan now = TimeSpan.Zero;
@@ -55,7 +55,7 @@ public sealed class RequestTriesTests
     }
 
     [Fact]
-    public void No_try_begins_at_the_deadline_and_an_answer_ends_them()
+    public void No_attempt_begins_at_the_deadline_and_a_response_ends_the_attempts()
     {
         var tries = new RequestTries(2, changes: true, first: 0, Deadline);
         Assert.True(tries.MayBegin(Deadline - new TimeSpan(1)));

@@ -37,7 +37,7 @@ public sealed class SessionClientTests
     [InlineData(CommandStatus.NoLeader)]
     [InlineData(CommandStatus.Unknown)]
     [InlineData(CommandStatus.SessionWindowExceeded)]
-    public void An_operation_is_repeated_under_its_number_until_it_is_applied(CommandStatus obstacle)
+    public void An_operation_is_retried_with_the_same_sequence_number_until_it_is_applied(CommandStatus obstacle)
     {
         Open();
         Submit(1);
@@ -54,7 +54,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void An_attempt_without_an_answer_is_repeated_and_its_late_answer_ignored()
+    public void An_attempt_without_a_response_is_retried_and_its_late_response_is_ignored()
     {
         Open();
         Submit(1);
@@ -70,7 +70,7 @@ public sealed class SessionClientTests
 
     /// <summary>The first attempt's buffer may be in a log by then, because it is not copied on its way there.</summary>
     [Fact]
-    public void What_has_been_sent_stays_as_it_is_when_it_is_repeated()
+    public void A_retry_does_not_modify_the_buffer_that_was_already_sent()
     {
         Open();
         Submit(1);
@@ -119,7 +119,7 @@ public sealed class SessionClientTests
     [InlineData(CommandStatus.StorageFull, OperationOutcome.StorageFull)]
     [InlineData(CommandStatus.Malformed, OperationOutcome.Malformed)]
     [InlineData(CommandStatus.SequenceInvalid, OperationOutcome.Unknown)]
-    public void A_refusal_of_the_first_attempt_ends_the_operation(CommandStatus status, OperationOutcome outcome)
+    public void A_rejection_of_the_first_attempt_ends_the_operation(CommandStatus status, OperationOutcome outcome)
     {
         Open();
         Submit(1);
@@ -128,7 +128,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void An_operation_that_is_told_to_wait_for_room_is_repeated_and_overloaded_only_at_its_deadline()
+    public void An_operation_rejected_until_memory_is_free_is_retried_and_reported_as_overloaded_only_at_its_deadline()
     {
         Open();
         Submit(1, TimeSpan.FromSeconds(1));
@@ -143,7 +143,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void An_unknown_put_that_a_full_store_refuses_does_not_hold_up_the_window()
+    public void A_put_with_an_unknown_outcome_that_a_full_store_rejects_does_not_block_the_window()
     {
         Open();
         for (ulong id = 1; id <= 3; id++) Submit(id);
@@ -156,7 +156,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void A_refused_first_attempt_of_an_evicted_session_begins_anew_in_the_next_one()
+    public void A_first_attempt_rejected_for_an_evicted_session_starts_again_in_the_next_session()
     {
         Open();
         for (ulong id = 1; id <= 5; id++) Submit(id);
@@ -171,7 +171,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void Each_attempt_under_way_in_an_evicted_session_waits_for_an_answer_of_its_own()
+    public void Each_pending_attempt_in_an_evicted_session_waits_for_its_own_response()
     {
         Open();
         Submit(1);
@@ -204,7 +204,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void Sessions_that_expire_on_the_spot_are_replaced_more_and_more_slowly()
+    public void Sessions_that_expire_immediately_are_replaced_with_backoff()
     {
         Open();
         Submit(1);
@@ -241,7 +241,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void The_window_spans_from_the_oldest_operation_under_way()
+    public void The_window_starts_at_the_oldest_pending_operation()
     {
         Open();
         for (ulong id = 1; id <= 5; id++) Submit(id);
@@ -256,7 +256,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void More_operations_than_allowed_are_overloaded_at_once()
+    public void An_operation_over_the_limit_fails_immediately_as_overloaded()
     {
         for (ulong id = 1; id <= 9; id++) Submit(id);
         Assert.Equal([(9UL, OperationOutcome.Overloaded)], _port.Completed);
@@ -285,7 +285,7 @@ public sealed class SessionClientTests
     [Theory]
     [InlineData(EntryKind.Command)]
     [InlineData(EntryKind.RegisterSession)]
-    public void What_may_wait_in_a_leaders_queue_is_repeated_ever_more_rarely(EntryKind kind)
+    public void An_attempt_that_may_be_waiting_in_a_leaders_queue_is_retried_with_backoff(EntryKind kind)
     {
         if (kind == EntryKind.Command) Open();
         int before = _port.Sent.Count;
@@ -334,7 +334,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void Ten_thousand_answers_on_the_spot_do_not_deepen_the_stack()
+    public void Ten_thousand_synchronous_responses_do_not_deepen_the_stack()
     {
         Open();
         _port.OnTheSpot = _ => CommandStatus.Overloaded;
@@ -348,7 +348,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void An_operation_that_is_cancelled_just_before_its_session_opens_never_leaves()
+    public void An_operation_that_is_cancelled_just_before_its_session_opens_is_never_sent()
     {
         Submit(1);
         _client.Cancel(1);
@@ -358,7 +358,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void A_renewal_is_taken_by_a_full_queue_and_goes_first()
+    public void A_renewal_is_accepted_by_a_full_queue_and_sent_first()
     {
         Open();
         for (ulong id = 10; id < 19; id++) Submit(id);
@@ -371,7 +371,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void A_renewal_waits_behind_no_more_than_32_MiB()
+    public void A_renewal_waits_for_no_more_than_32_MiB_of_earlier_commands()
     {
         var client = new SessionClient(new SessionClientOptions { OperationBytesMax = 256 << 20 }, _port, firstAttempt: 1);
         _port.Client = client;
@@ -388,7 +388,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void Stop_gives_everything_back_as_it_stands()
+    public void Stop_completes_every_operation_with_its_current_outcome()
     {
         Open();
         for (ulong id = 1; id <= 4; id++) Submit(id);

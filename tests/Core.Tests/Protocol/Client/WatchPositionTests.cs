@@ -16,7 +16,7 @@ public sealed class WatchPositionTests
     }
 
     [Fact]
-    public void Progress_never_takes_a_watch_back_behind_its_start()
+    public void Progress_never_moves_a_watch_back_before_its_start_revision()
     {
         WatchPosition position = From(100);
         position.Advance(new WatchBatch(40, []));

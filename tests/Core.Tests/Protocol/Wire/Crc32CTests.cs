@@ -6,7 +6,7 @@ namespace DEngine.Core.Tests.Wire;
 public sealed class Crc32CTests
 {
     [Fact]
-    public void It_is_the_checksum_of_the_standard()
+    public void The_checksum_matches_the_standard_test_vectors()
     {
         Assert.Equal(0xE3069283u, Crc32C.Compute("123456789"u8));
         Assert.Equal(0u, Crc32C.Compute([]));
@@ -18,11 +18,11 @@ public sealed class Crc32CTests
     }
 
     [Property]
-    public void It_is_the_same_in_one_go_or_in_pieces(byte[] first, byte[] second) =>
+    public void The_checksum_is_the_same_when_computed_in_pieces(byte[] first, byte[] second) =>
         Assert.Equal(Crc32C.Compute([.. first, .. second]), Crc32C.Compute(second, Crc32C.Compute(first)));
 
     [Property]
-    public void It_agrees_with_the_definition_bit_by_bit(byte[] data, uint seed) =>
+    public void The_checksum_matches_the_bitwise_definition(byte[] data, uint seed) =>
         Assert.Equal(BitByBit(data, seed), Crc32C.Compute(data, seed));
 
     private static uint BitByBit(byte[] data, uint seed)

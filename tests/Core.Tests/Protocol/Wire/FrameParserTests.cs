@@ -16,7 +16,7 @@ public sealed class FrameParserTests
     private const int Max = FrameFormat.PeerFrameBytesMax;
 
     [Fact]
-    public void Any_single_flipped_bit_is_refused_at_once()
+    public void Any_single_flipped_bit_is_rejected_immediately()
     {
         foreach (Sample sample in GoldenFramesTests.Samples)
         {
@@ -33,7 +33,7 @@ public sealed class FrameParserTests
     }
 
     [Property]
-    public Property Any_single_flipped_bit_of_any_frame_is_refused_at_once()
+    public Property Any_single_flipped_bit_of_any_frame_is_rejected_immediately()
     {
         Gen<(Sample Sample, int Bit)> flips =
             from sample in SampleGenerators.AnyKind from bit in Gen.Choose(0, int.MaxValue - 1) select (sample, bit);
@@ -47,7 +47,7 @@ public sealed class FrameParserTests
     }
 
     [Property]
-    public Property Any_truncated_frame_needs_more_and_says_how_much() => Prop.ForAll(SampleGenerators.AnyKind.ToArbitrary(), sample =>
+    public Property Any_truncated_frame_reports_how_many_bytes_it_needs() => Prop.ForAll(SampleGenerators.AnyKind.ToArbitrary(), sample =>
     {
         byte[] frame = sample.ToFrame();
         for (int length = 0; length < frame.Length; length++)
@@ -58,7 +58,7 @@ public sealed class FrameParserTests
     });
 
     [Property]
-    public Property A_sequence_in_pieces_parses_as_the_same_bytes_in_one()
+    public Property A_segmented_sequence_parses_like_the_same_contiguous_bytes()
     {
         Gen<(byte[] Bytes, int Flip, int[] Cuts)> inputs =
             from sample in SampleGenerators.AnyKind
@@ -76,7 +76,7 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_and_never_throw()
+    public void Random_bytes_are_rejected_and_never_throw()
     {
         var random = new DeterministicRandom(1);
         for (int round = 0; round < 20_000; round++)
@@ -90,7 +90,7 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void A_length_of_4_GiB_is_refused_before_anything_is_allocated()
+    public void A_length_of_4_GiB_is_rejected_before_anything_is_allocated()
     {
         byte[] front = Header(uint.MaxValue);
         FrameParser.Parse(front, Max);
@@ -101,7 +101,7 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void A_frame_of_just_the_limit_is_taken_and_one_byte_more_is_not()
+    public void A_frame_exactly_at_the_limit_is_accepted_and_one_byte_more_is_rejected()
     {
         byte[] frame = Sample.Of(new ClientCommand(1, EntryKind.Command), new byte[100]).ToFrame();
         Assert.Equal(FrameStatus.Frame, FrameParser.Parse(frame, frame.Length).Status);
@@ -110,15 +110,15 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void A_frame_without_a_kind_is_refused() =>
+    public void A_frame_without_a_kind_is_rejected() =>
         Assert.Equal(FrameResult.Invalid(FrameError.Empty), FrameParser.Parse(Header(0), Max));
 
     [Fact]
-    public void Zeros_are_no_frame() =>
+    public void Zeros_are_not_a_frame() =>
         Assert.Equal(FrameResult.Invalid(FrameError.BadHeaderChecksum), FrameParser.Parse(new byte[64], Max));
 
     [Fact]
-    public void An_intact_frame_of_an_unknown_kind_is_refused_as_such()
+    public void An_intact_frame_of_an_unknown_kind_is_rejected_as_UnknownKind()
     {
         for (int kind = 0; kind <= byte.MaxValue; kind++)
         {

@@ -132,7 +132,7 @@ public sealed class GoldenFramesTests
     }
 
     [Fact]
-    public void The_page_on_the_wire_format_lists_every_kind_with_its_number()
+    public void The_wire_format_page_lists_every_kind_with_its_number()
     {
         string page = File.ReadAllText(Path.Combine(Root, "docs", "internals", "wire-format.md"));
         Assert.All(Enum.GetValues<MessageKind>(), kind => Assert.Contains($"### {(byte)kind} {kind}\n", page));

@@ -82,7 +82,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Table))]
-    public void A_hello_is_answered(string what, ClientHello hello, HandshakeStatus expected)
+    public void A_hello_gets_a_response_with_the_expected_status(string what, ClientHello hello, HandshakeStatus expected)
     {
         ServerHello answer = HandshakePolicy.Answer(hello, Own);
         Assert.True(expected == answer.Status, $"{what}: {answer.Status}");
@@ -92,14 +92,14 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void The_answer_names_the_limit_for_the_role_of_the_asker()
+    public void The_response_carries_the_frame_limit_for_the_role_of_the_caller()
     {
         Assert.Equal(Own.PeerFrameBytesMax, HandshakePolicy.Answer(PeerHello, Own).FrameBytesMax);
         Assert.Equal(Own.ClientFrameBytesMax, HandshakePolicy.Answer(NativeClientHello, Own).FrameBytesMax);
     }
 
     [Fact]
-    public void A_stopping_node_says_so_only_where_nothing_else_is_wrong()
+    public void A_stopping_node_reports_Stopping_only_if_nothing_else_is_wrong()
     {
         HandshakeIdentity stopping = Own with { Stopping = true };
         Assert.Equal(HandshakeStatus.Stopping, HandshakePolicy.Answer(PeerHello, stopping).Status);
@@ -107,7 +107,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_new_directory_is_refused_while_its_number_answers_at_another_address()
+    public void A_new_directory_is_rejected_while_its_node_id_is_connected_from_another_address()
     {
         var member = new DirectoryStamp(new NodeIdentity(5), default, default, Address: "a:1");
         ClientHello fresh = PeerHello with { Directory = new DirectoryStamp(new NodeIdentity(6), default, default, Address: "b:1") };
@@ -117,7 +117,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_newer_node_and_an_older_one_meet_at_the_older_ones_version()
+    public void A_newer_node_and_an_older_one_agree_on_the_older_version()
     {
         HandshakeIdentity older = Own with { VersionMin = 1, VersionMax = 1 };
         Assert.Equal(1, HandshakePolicy.Answer(PeerHello, older).Version);
@@ -128,7 +128,7 @@ public sealed class HandshakeTests
     }
 
     [Property]
-    public Property Every_hello_comes_back_as_it_was_sent()
+    public Property Every_hello_survives_a_round_trip()
     {
         Gen<ClientHello> hellos =
             from version in ArbMap.Default.GeneratorFor<(ushort Min, ushort Max)>()
@@ -156,7 +156,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Every_answer_comes_back_as_it_was_sent()
+    public void Every_hello_response_survives_a_round_trip()
     {
         foreach (HandshakeStatus status in Enum.GetValues<HandshakeStatus>())
         {
@@ -169,7 +169,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_hello_cut_anywhere_needs_more()
+    public void A_truncated_hello_needs_more_bytes()
     {
         byte[] client = Bytes(PeerHello);
         for (int length = 0; length < client.Length; length++)
@@ -188,7 +188,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_hello_with_any_flipped_bit_is_not_believed()
+    public void A_hello_with_any_flipped_bit_is_not_accepted()
     {
         byte[] bytes = Bytes(PeerHello);
         for (int bit = 0; bit < bytes.Length * 8; bit++)
@@ -206,7 +206,7 @@ public sealed class HandshakeTests
     [InlineData("POST")]
     [InlineData("D")]
     [InlineData("\x16\x03\x01")]
-    public void Other_protocols_are_told_apart_by_their_first_byte(string text)
+    public void Other_protocols_are_detected_by_their_first_byte(string text)
     {
         byte[] bytes = [.. text.Select(c => (byte)c)];
         Assert.NotEqual(Handshake.FirstByte, bytes[0]);
@@ -215,11 +215,11 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_hello_sent_back_by_an_echo_is_no_answer() =>
+    public void An_echoed_hello_is_not_a_valid_response() =>
         Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Bytes(PeerHello), out ServerHello? _, out int _));
 
     [Fact]
-    public void A_hello_above_the_limit_is_refused_from_its_length_alone()
+    public void A_hello_above_the_limit_is_rejected_from_its_length_alone()
     {
         byte[] bytes = Bytes(PeerHello)[..6];
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), Handshake.HelloBytesMax - 6);
@@ -231,7 +231,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Fields_of_later_versions_behind_the_known_ones_are_skipped()
+    public void Fields_of_later_versions_after_the_known_ones_are_skipped()
     {
         ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081", TakesEndorsements = true, AppliesBatches = true } };
         byte[] bytes = Sealed([.. Bytes(whole)[..^4], 1, 2, 3, 4, 5]);
@@ -299,7 +299,7 @@ public sealed class HandshakeTests
     public void A_cluster_id_has_no_lone_half_of_a_surrogate_pair() => Assert.False(Handshake.IsClusterId("orders" + '\uD800'));
 
     [Fact]
-    public void A_cluster_id_has_a_longest_length_in_bytes()
+    public void A_cluster_id_has_a_maximum_length_in_bytes()
     {
         Assert.True(Handshake.IsClusterId(new string('x', 255)));
         Assert.False(Handshake.IsClusterId(new string('x', 256)));
@@ -307,7 +307,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Bytes_that_begin_like_a_hello_and_are_none_are_answered_too()
+    public void An_invalid_hello_gets_a_BadHello_response()
     {
         ServerHello answer = HandshakePolicy.AnswerInvalid(Own);
         Assert.Equal(HandshakeStatus.BadHello, answer.Status);

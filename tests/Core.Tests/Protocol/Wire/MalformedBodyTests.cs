@@ -43,7 +43,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void Random_bytes_handed_in_without_a_parser_never_throw()
+    public void Random_bytes_that_bypass_the_frame_parser_never_throw()
     {
         var random = new DeterministicRandom(3);
         for (int round = 0; round < 20_000; round++)
@@ -55,7 +55,7 @@ public sealed class MalformedBodyTests
     }
 
     [Property]
-    public Property A_damaged_body_with_a_good_checksum_never_throws()
+    public Property A_corrupt_body_with_a_valid_checksum_never_throws()
     {
         Gen<(Sample Sample, (int At, byte To)[] Damage)> inputs =
             from sample in SampleGenerators.AnyKind
@@ -75,7 +75,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void A_body_that_lacks_bytes_of_its_fields_is_refused()
+    public void A_truncated_body_is_rejected()
     {
         foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => sample.Expected.Beside.Length == 0 || HasCounts(sample.Kind)))
         {
@@ -95,7 +95,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void A_body_with_bytes_behind_its_message_is_refused()
+    public void A_body_with_trailing_bytes_is_rejected()
     {
         MessageKind[] open =
         [
@@ -114,7 +114,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void A_frame_whose_length_is_not_its_own_is_refused()
+    public void A_frame_with_the_wrong_length_is_rejected()
     {
         byte[] frame = Sample.Of(new TimeoutNow(7)).ToFrame();
         Assert.Equal(DecodeError.LengthMismatch, Decode([.. frame, 0]));
@@ -124,7 +124,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void An_unknown_kind_is_refused_by_all_three_decoders()
+    public void An_unknown_kind_is_rejected_by_all_three_decoders()
     {
         byte[] frame = RawFrame.Of(200, [1]);
         var handler = new RecordingHandler();
@@ -144,7 +144,7 @@ public sealed class MalformedBodyTests
     [InlineData(EntryTermAt + Entry.HeaderSize, 4, DecodeError.EntriesOutOfOrder)]
     [InlineData(EntryTermAt, -1, DecodeError.EntriesOutOfOrder)]
     [InlineData(EntryTermAt + Entry.HeaderSize, 7, DecodeError.None)]
-    public void Entries_with_gaps_or_impossible_terms_are_refused(int at, long value, DecodeError expected)
+    public void Entries_with_gaps_or_impossible_terms_are_rejected(int at, long value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(EntriesAt + at), value);
@@ -161,7 +161,7 @@ public sealed class MalformedBodyTests
     [InlineData(EntryLengthAt, 2u, DecodeError.TrailingBytes)]
     [InlineData(EntryLengthAt + Entry.HeaderSize, 1u, DecodeError.InvalidField)]
     [InlineData(EntryKindAt, 3u, DecodeError.None)]
-    public void Entries_of_an_impossible_kind_or_length_are_refused(int at, uint value, DecodeError expected)
+    public void Entries_of_an_impossible_kind_or_length_are_rejected(int at, uint value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteUInt32LittleEndian(body.AsSpan(EntriesAt + at), value);
@@ -178,7 +178,7 @@ public sealed class MalformedBodyTests
     [InlineData(PreviousIndexAt, long.MaxValue - 1, DecodeError.InvalidField)]
     [InlineData(24, -1, DecodeError.InvalidField)]
     [InlineData(32, -1, DecodeError.InvalidField)]
-    public void An_append_request_with_an_impossible_header_is_refused(int at, long value, DecodeError expected)
+    public void An_append_request_with_an_impossible_header_is_rejected(int at, long value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(at), value);
@@ -189,7 +189,7 @@ public sealed class MalformedBodyTests
     [InlineData(3)]
     [InlineData(100_000_000)]
     [InlineData(int.MaxValue)]
-    public void A_count_above_what_the_frame_holds_is_refused_before_anything_is_allocated(int count)
+    public void A_count_above_what_the_frame_holds_is_rejected_before_anything_is_allocated(int count)
     {
         byte[] append = AppendBody;
         BinaryPrimitives.WriteInt32LittleEndian(append.AsSpan(CountAt), count);
@@ -201,7 +201,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void Fields_out_of_their_range_are_refused()
+    public void Fields_out_of_range_are_rejected()
     {
         AssertInvalid(MessageKind.AppendRequest, CountAt, AppendBody, 0, 0, 0, 0x80);
         AssertInvalid(MessageKind.VoteResponse, 8, new byte[25], 2);
@@ -224,7 +224,7 @@ public sealed class MalformedBodyTests
     [InlineData(0)]
     [InlineData(8)]
     [InlineData(16)]
-    public void Terms_indices_and_rounds_that_no_cluster_reaches_are_refused(int at)
+    public void Terms_indices_and_rounds_that_no_cluster_reaches_are_rejected(int at)
     {
         byte[] frame = Sample.Of(new Heartbeat(BodyReader.NumberMax, BodyReader.NumberMax, BodyReader.NumberMax)).ToFrame();
         Assert.Equal(DecodeError.None, Decode(frame));
@@ -233,7 +233,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void A_term_above_what_the_receiver_allows_is_refused_and_other_numbers_are_not()
+    public void A_term_above_what_the_receiver_allows_is_rejected_and_other_numbers_are_not()
     {
         _decoder.TermMax = 9;
         Assert.Equal(DecodeError.None, Decode(Sample.Of(new StaleTerm(9)).ToFrame()));
@@ -242,7 +242,7 @@ public sealed class MalformedBodyTests
     }
 
     [Fact]
-    public void The_decoder_lets_go_of_the_entries_it_has_handed_on()
+    public void The_decoder_keeps_no_reference_to_the_entries_it_has_delivered()
     {
         var handler = new RecordingHandler();
         var buffer = new FrameBuffer();

@@ -24,7 +24,7 @@ public sealed class MessageRoundTripTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Every_message_comes_back_as_it_was_sent(MessageKind kind)
+    public void Every_message_survives_a_round_trip(MessageKind kind)
     {
         Prop.ForAll(SampleGenerators.ByKind[kind].ToArbitrary(), sample =>
         {
@@ -66,7 +66,7 @@ public sealed class MessageRoundTripTests
     /// <summary>A message kind that the node does not handle would stop it.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_node_takes_every_message_of_a_peer(MessageKind kind)
+    public void A_node_handles_every_kind_of_peer_message(MessageKind kind)
     {
         if (kind >= MessageKind.ClientCommand) return;
         var reached = new HardState(0x0000020304050607, NodeId.None);
@@ -77,7 +77,7 @@ public sealed class MessageRoundTripTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_kind_is_refused_where_it_does_not_belong(MessageKind kind)
+    public void A_kind_is_rejected_by_the_decoders_that_it_does_not_belong_to(MessageKind kind)
     {
         byte[] frame = Golden(kind).ToFrame();
         var decoder = new MessageDecoder();
@@ -94,7 +94,7 @@ public sealed class MessageRoundTripTests
     }
 
     [Fact]
-    public void The_largest_payload_let_in_fits_every_message_that_may_carry_it_on()
+    public void The_largest_accepted_payload_fits_every_message_that_may_carry_it()
     {
         const int frameBytesMax = 4096;
         byte[] payload = new byte[FrameFormat.PayloadBytesMax(frameBytesMax)];
@@ -116,7 +116,7 @@ public sealed class MessageRoundTripTests
     }
 
     [Property]
-    public Property An_append_request_is_as_long_as_its_entries_say() =>
+    public Property The_length_of_an_append_request_matches_the_sizes_of_its_entries() =>
         Prop.ForAll(SampleGenerators.ByKind[MessageKind.AppendRequest].ToArbitrary(), sample =>
         {
             var sizes = new SizingHandler();
@@ -161,7 +161,7 @@ public sealed class MessageRoundTripTests
     }
 
     [Fact]
-    public void What_its_receiver_would_refuse_is_not_written()
+    public void The_encoder_does_not_write_a_message_that_the_receiver_would_reject()
     {
         var buffer = new FrameBuffer(frameBytesMax: 200);
         Assert.Throws<InvariantViolationException>(() =>

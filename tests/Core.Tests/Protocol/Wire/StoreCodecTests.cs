@@ -55,7 +55,7 @@ public sealed class StoreCodecTests
     }
 
     [Fact]
-    public void Every_value_comes_back_as_it_was_sent_and_no_part_of_one_is_taken_for_it()
+    public void Every_value_survives_a_round_trip_and_truncated_or_padded_bytes_are_rejected()
     {
         foreach ((byte[] bytes, Func<byte[], object?> read) in Samples())
         {
@@ -66,7 +66,7 @@ public sealed class StoreCodecTests
     }
 
     [Fact]
-    public void Damaged_bytes_are_refused_or_give_a_value_that_can_be_sent_again() => Seeds.Check(300, random =>
+    public void Corrupt_bytes_are_rejected_or_decode_to_a_value_that_can_be_sent_again() => Seeds.Check(300, random =>
     {
         var dice = new TestDice(random);
         foreach ((byte[] bytes, Func<byte[], object?> read) in Samples())

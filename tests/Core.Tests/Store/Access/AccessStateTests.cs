@@ -19,7 +19,7 @@ public sealed class AccessStateTests
         Assert.InRange(CostOfChanges(among: 5000), 1, 3 * CostOfChanges(among: 50));
 
     [Fact]
-    public void A_question_about_one_user_costs_as_much_among_thousands()
+    public void A_query_for_one_user_allocates_little_among_thousands_of_users()
     {
         AccessState state = Users(5000).Access.State;
         AccessView? view = null;
@@ -28,7 +28,7 @@ public sealed class AccessStateTests
     }
 
     [Fact]
-    public void A_state_has_the_same_digests_however_it_came_about_and_another_one_after_each_change()
+    public void A_state_has_the_same_digests_after_a_reload_and_a_new_digest_after_each_change()
     {
         var random = new DeterministicRandom(50);
         AccessState state = AccessState.Blank;
@@ -61,7 +61,7 @@ public sealed class AccessStateTests
     }
 
     [Fact]
-    public void Users_and_roles_are_encoded_as_version_0_2_0_has_them()
+    public void Users_and_roles_are_encoded_as_in_version_0_2_0()
     {
         AccessCommand[] commands =
         [

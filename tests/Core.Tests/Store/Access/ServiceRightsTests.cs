@@ -48,7 +48,7 @@ public sealed class ServiceRightsTests
     [InlineData("permission")]
     [InlineData("kind")]
     [InlineData("role")]
-    public void A_call_behind_a_revocation_is_refused_on_every_replica(string withdrawn)
+    public void A_call_after_a_revocation_is_rejected_on_every_replica(string withdrawn)
     {
         Grant(ServiceAccess.All);
         Assert.Equal("ada", Call(_ada));
@@ -79,7 +79,7 @@ public sealed class ServiceRightsTests
     }
 
     [Fact]
-    public void A_call_without_a_valid_login_is_refused()
+    public void A_call_without_valid_credentials_is_rejected()
     {
         Grant(ServiceAccess.All);
         Change(new(AccessAction.ChangePassword, "ada"));
@@ -102,7 +102,7 @@ public sealed class ServiceRightsTests
     }
 
     [Fact]
-    public void A_permission_on_one_message_holds_for_that_message_of_that_service_in_any_spelling()
+    public void A_permission_on_one_message_covers_only_that_message_of_that_service_and_ignores_its_case()
     {
         Grant(ServiceAccess.Commands, "SIGN");
         Assert.Equal(["ada", Denied, Denied, Denied], [Call(_ada), Call(_ada, nameof(Wipe)), Call(_ada, message: ""), Call(_ada, service: "Book")]);
@@ -114,7 +114,7 @@ public sealed class ServiceRightsTests
     }
 
     [Fact]
-    public void No_user_sends_what_only_a_node_may_send()
+    public void No_user_may_send_the_commands_that_are_reserved_for_nodes()
     {
         Grant(ServiceAccess.All);
         ServiceCommand[] ofNodes =
@@ -171,7 +171,7 @@ public sealed class ServiceRightsTests
     }
 
     [Fact]
-    public void The_questions_of_released_clients_are_answered_without_permissions_on_services()
+    public void Responses_to_the_queries_of_released_clients_omit_permissions_on_services()
     {
         Grant(ServiceAccess.All);
         foreach (AccessQueryKind question in Enum.GetValues<AccessQueryKind>())

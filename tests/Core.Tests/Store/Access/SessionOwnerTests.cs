@@ -49,7 +49,7 @@ public sealed class SessionOwnerTests
     }
 
     [Fact]
-    public void A_write_that_was_applied_is_not_called_refused_when_it_is_repeated_after_a_withdrawal()
+    public void An_applied_write_is_not_reported_as_denied_when_it_is_retried_after_a_revocation()
     {
         Send(_owner, 1, Put());
         Change(new(AccessAction.RevokeRole, "owner", "root"));
@@ -79,7 +79,7 @@ public sealed class SessionOwnerTests
     }
 
     [Fact]
-    public void A_write_from_before_authentication_gets_its_reply_when_it_is_repeated()
+    public void A_write_from_before_authentication_was_enabled_gets_its_reply_when_it_is_retried()
     {
         Change(new(AccessAction.Disable));
         OpenAsNode();

@@ -9,7 +9,7 @@ namespace DEngine.Core.Tests.StateMachine.Store;
 public sealed class PrefixUsageTests
 {
     [Fact]
-    public void Nested_prefixes_that_are_counted_in_steps_under_writes_have_exactly_their_keys()
+    public void Nested_prefixes_that_are_counted_incrementally_during_writes_get_exact_usage()
     {
         var random = new DeterministicRandom(7);
         var store = new StoreDriver();

@@ -20,7 +20,7 @@ public sealed class RememberedRepliesTests
     }
 
     [Fact]
-    public void An_acknowledgement_that_is_no_news_may_come_while_a_capture_holds_the_replies()
+    public void A_stale_acknowledgement_may_arrive_while_a_capture_holds_the_replies()
     {
         _replies.Acknowledge(5);
         _replies.IsCaptured = true;

@@ -20,7 +20,7 @@ public sealed class SessionBranchTests
     /// client's retry must not be mistaken for a retry of the other's command, nor rejected as a reuse of the other's sequence number.
     /// </summary>
     [Fact]
-    public void A_retry_in_a_session_that_was_given_up_does_not_meet_another_clients_session()
+    public void A_retry_in_a_session_that_was_given_up_does_not_collide_with_another_clients_session()
     {
         ulong givenUp = Registered(new RecordingStateMachine(), _history, term: 1, out _);
         var machine = new RecordingStateMachine();
@@ -34,7 +34,7 @@ public sealed class SessionBranchTests
 
     /// <summary>Two clusters restored from one backup may reach the same entry in the same term.</summary>
     [Fact]
-    public void The_branch_alone_makes_another_session_of_the_same_place()
+    public void Sessions_registered_at_the_same_position_on_different_branches_get_different_ids()
     {
         ulong one = Registered(new RecordingStateMachine(), _history, term: 1, out _);
         ulong other = Registered(new RecordingStateMachine(), _history with { Branch = 2 }, term: 1, out _);

@@ -27,7 +27,7 @@ public sealed class SessionCaptureTests
     }
 
     [Fact]
-    public void What_comes_after_a_capture_does_not_change_it()
+    public void Later_commands_do_not_change_a_capture()
     {
         (ApplierDriver driver, ulong[] ids) = WithReplies();
         driver.Applier.Publish();

@@ -15,7 +15,7 @@ public sealed class SessionPropertyTests
 
     /// <summary>For any possible log, every result matches the naive model, and no (session, sequence) is applied twice.</summary>
     [Fact]
-    public void Any_log_is_answered_as_the_rules_say_and_applies_each_sequence_at_most_once()
+    public void Any_log_gets_the_results_of_the_model_and_applies_each_sequence_at_most_once()
     {
         var seen = new Dictionary<ApplyStatus, int>();
         Prop.ForAll(Log(), log =>
@@ -68,7 +68,7 @@ public sealed class SessionPropertyTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void However_retries_are_duplicated_and_reordered_each_request_is_applied_once_and_always_answered_the_same(ulong seed)
+    public void However_retries_are_duplicated_and_reordered_each_request_is_applied_once_and_always_gets_the_same_reply(ulong seed)
     {
         const int Clients = 6, Requests = 40;
         var random = new DeterministicRandom(seed);

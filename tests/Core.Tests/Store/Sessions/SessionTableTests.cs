@@ -62,7 +62,7 @@ public sealed class SessionTableTests
     }
 
     [Fact]
-    public void An_identity_is_made_of_branch_term_and_index_and_is_the_next_free_one_if_that_is_taken()
+    public void A_session_id_is_derived_from_branch_term_and_index_and_is_the_next_free_one_if_that_is_taken()
     {
         ulong natural = Parts.Digest(7L, 2L, 3L);
         for (int taken = 0; taken < 3; taken++)
@@ -77,7 +77,7 @@ public sealed class SessionTableTests
     [Theory]
     [InlineData(3UL, false)]
     [InlineData(4UL, true)]
-    public void Replies_that_a_capture_holds_are_copied_only_for_an_acknowledgement_that_is_news(ulong acknowledgedBelow, bool isCopied)
+    public void Replies_that_a_capture_holds_are_copied_only_for_an_acknowledgement_that_advances(ulong acknowledgedBelow, bool isCopied)
     {
         var table = new SessionTable(new SessionOptions());
         ulong id = table.Register(new LogPosition(1, 1));

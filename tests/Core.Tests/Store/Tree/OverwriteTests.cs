@@ -60,7 +60,7 @@ public sealed class OverwriteTests
 
     /// <summary>Each run puts a, deletes and puts b, and puts a again.</summary>
     [Fact]
-    public async Task A_reader_on_another_thread_sees_whole_runs_only()
+    public async Task A_reader_on_another_thread_sees_only_complete_runs()
     {
         const int Reads = 200_000;
         for (int i = 0; i < 40; i++) Put($"a{i}");

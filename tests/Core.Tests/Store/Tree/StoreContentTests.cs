@@ -39,7 +39,7 @@ public sealed class StoreContentTests
     }
 
     [Fact]
-    public void The_order_of_commands_counts_from_what_was_last_published_or_restored()
+    public void A_command_index_must_exceed_the_last_published_or_restored_index()
     {
         var store = new KeyValueStore();
         var reply = new ArrayBufferWriter<byte>();
@@ -61,7 +61,7 @@ public sealed class StoreContentTests
     [InlineData(3, 9, "abc", false)]
     [InlineData(2, 9, "ab", true)]
     [InlineData(0, 9, "", true)]
-    public void A_page_ends_at_either_limit_and_what_the_list_held_before_does_not_count(int limit, long bytesMax, string keys, bool hasMore)
+    public void A_page_ends_at_either_limit_and_earlier_items_in_the_list_do_not_count(int limit, long bytesMax, string keys, bool hasMore)
     {
         List<KeyValueRecord> page = [KeyValueRecord.Restore("-"u8, new byte[100], 1, 1, 1)];
         Assert.Equal(new KeyValueScan(9, hasMore), Restored(A, B, C).Scan([], [], limit, bytesMax, page));
@@ -73,7 +73,7 @@ public sealed class StoreContentTests
     [InlineData("", "a", 1)]
     [InlineData("a", "a", 0)]
     [InlineData("b", "a", 1)]
-    public void A_scan_from_the_start_has_even_the_empty_key_and_one_behind_a_key_lacks_that(string prefix, string after, int count)
+    public void A_scan_from_the_start_includes_the_empty_key_and_a_scan_after_a_key_excludes_that_key(string prefix, string after, int count)
     {
         List<KeyValueRecord> page = [];
         Assert.False(Restored(Empty, A, B).View().Scan(Parts.Bytes(prefix), Parts.Bytes(after), 9, page));

@@ -36,7 +36,7 @@ public sealed class TreeShapeTests
     [Theory]
     [InlineData(new byte[] { 10, 20, 90, 80 }, new[] { 5, 6, 3 })]
     [InlineData(new byte[] { 10, 90, 80 }, new[] { 3, 3, 6, 3 })]
-    public void A_poor_node_is_merged_with_its_neighbour_if_they_fill_three_quarters_and_else_shares_with_it(byte[] lastRemoved, int[] leaves)
+    public void An_underfull_node_merges_with_its_neighbour_if_together_they_fit_in_three_quarters_and_otherwise_rebalances(byte[] lastRemoved, int[] leaves)
     {
         PutTens(21);
         foreach (byte key in (byte[])[120, 110, 100, .. lastRemoved]) Assert.NotNull(_keys.Delete([key], 1, step: 0));
@@ -56,7 +56,7 @@ public sealed class TreeShapeTests
     }
 
     [Fact]
-    public void A_node_does_not_keep_alive_what_it_has_given_up()
+    public void A_node_does_not_keep_its_removed_children_alive()
     {
         var branch = new BranchNode(1);
         WeakReference[] gone = FillAndEmpty(branch);
