@@ -14,7 +14,7 @@ public sealed class BackupTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task What_was_saved_from_a_running_cluster_begins_a_new_one()
+    public async Task A_backup_of_a_running_cluster_restores_into_a_new_cluster()
     {
         string digest;
         using (var old = new RealCluster())
@@ -62,7 +62,7 @@ public sealed class BackupTests : IDisposable
     /// <summary>Two of three disks are lost, so no leader can be elected. The third directory has everything that was acknowledged.</summary>
     [Fact]
     [Trait("Size", "Medium")]
-    public async Task What_the_directory_of_a_stopped_node_holds_begins_a_new_cluster()
+    public async Task A_backup_can_be_saved_from_the_directory_of_a_stopped_node()
     {
         using var old = new RealCluster();
         for (int node = 1; node <= 3; node++) old.Start(node);
@@ -81,7 +81,7 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("Size", "Medium")]
-    public async Task A_backup_is_not_replaced_unless_asked_and_nothing_is_left_of_one_that_failed()
+    public async Task A_backup_is_not_overwritten_without_force_and_a_failed_backup_leaves_no_file()
     {
         using var cluster = new RealCluster();
         for (int node = 1; node <= 3; node++) cluster.Start(node);
@@ -107,7 +107,7 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("Size", "Medium")]
-    public async Task A_damaged_backup_is_exit_code_1_and_is_not_restored()
+    public async Task A_corrupt_backup_gives_exit_code_1_and_is_not_restored()
     {
         using (var cluster = new RealCluster())
         {
@@ -139,7 +139,7 @@ public sealed class BackupTests : IDisposable
     [InlineData("either --config FILE or --data-dir DIR", "snapshot", "restore", "x.snap", "--config", "a", "--data-dir", "b")]
     [InlineData("Could not find", "snapshot", "inspect", "x.snap")]
     [InlineData("Could not find", "snapshot", "restore", "x.snap", "--data-dir", "no-such-directory")]
-    public async Task Wrong_use_is_exit_code_2_and_one_line(string expected, params string[] arguments)
+    public async Task A_usage_error_gives_exit_code_2_and_an_explanation(string expected, params string[] arguments)
     {
         Session session = await Session.Run(arguments);
         Assert.Equal(2, session.ExitCode);

@@ -10,7 +10,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     private const int Writes = 20;
 
     [Fact]
-    public async Task What_was_acknowledged_is_there_after_the_leader_was_killed_and_has_come_back()
+    public async Task Acknowledged_writes_survive_killing_and_restarting_the_leader()
     {
         using RealCluster cluster = new(RealCluster.DefaultTimeouts);
         for (int node = 1; node <= 3; node++) cluster.Start(node);
@@ -37,7 +37,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Size", "Medium")]
-    public async Task An_order_for_the_leader_waits_until_there_is_one()
+    public async Task An_admin_request_waits_until_there_is_a_leader()
     {
         using RealCluster cluster = new(RealCluster.DefaultTimeouts);
         cluster.Start(1);
