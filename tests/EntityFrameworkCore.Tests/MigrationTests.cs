@@ -15,7 +15,7 @@ public sealed class MigrationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task All_instances_migrate_and_seed_at_once_before_their_hosts_start(bool isSeeding)
+    public async Task All_instances_migrate_and_seed_concurrently_before_their_hosts_start(bool isSeeding)
     {
         await using Instances app = Build(count: 3, options => _ = isSeeding ? options.UseAsyncSeeding(SeedAsync) : options);
         await Task.WhenAll(Enumerable.Range(0, 6).Select(node => Task.Run(() => app.Open<NoteContext>(node).Database.MigrateAsync())));

@@ -92,7 +92,7 @@ public sealed class QueryTests
     }
 
     [Fact]
-    public async Task What_cannot_work_throws_and_says_what_to_use_instead()
+    public async Task An_unsupported_operation_throws_and_names_the_alternative()
     {
         await using Instances app = await Instances.StartAsync<BlogContext>();
         BlogContext db = app.Open<BlogContext>();
@@ -124,7 +124,7 @@ public sealed class QueryTests
     }
 
     [Fact]
-    public void A_context_without_a_node_says_what_is_missing()
+    public void A_context_without_a_node_throws_an_error_that_names_AddDEngine()
     {
         using ServiceProvider services = new ServiceCollection().AddDEngineDbContext<BlogContext>("app").BuildServiceProvider();
         BlogContext db = services.GetRequiredService<BlogContext>();

@@ -30,7 +30,7 @@ public sealed class SaveTests
     [Theory]
     [InlineData(1, 2_000_000)]
     [InlineData(5_000, 0)]
-    public async Task A_save_that_is_too_large_changes_nothing_and_says_how_to_split_it(int blogs, int bytes)
+    public async Task A_save_that_is_too_large_changes_nothing_and_its_error_explains_how_to_split_it(int blogs, int bytes)
     {
         await using Instances app = await Instances.StartAsync<BlogContext>();
         BlogContext db = app.Open<BlogContext>();
