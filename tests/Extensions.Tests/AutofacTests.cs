@@ -41,7 +41,7 @@ public sealed class AutofacTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_state_machine_that_injects_the_engine_fails_the_startup_and_says_why(bool usesAutofac)
+    public async Task A_state_machine_that_injects_the_engine_fails_the_startup_with_an_explanation(bool usesAutofac)
     {
         using IHost host = Build(services => services.AddDEngineStateMachine<CircularCounter>("circular"), usesAutofac);
         Exception error = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(host));

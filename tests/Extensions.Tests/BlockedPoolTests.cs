@@ -36,15 +36,15 @@ public sealed class BlockedPoolTests : IAsyncLifetime
         await EndsWellAsync(Start(nameof(BlockedApplication.UseExtensions), await StartNodesAsync(1)));
 
     [Fact]
-    public async Task A_view_and_a_registration_say_that_they_are_held_up() => await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
+    public async Task A_view_and_a_registration_report_the_blocked_thread_pool() => await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
 
     [Fact]
     [Trait("Size", "Long")]
-    public Task A_leader_service_runs_on_and_is_cancelled_when_its_tenure_ends() => EndsWellAsync(Start(nameof(BlockedApplication.Lead), ""));
+    public Task A_leader_service_keeps_running_and_is_cancelled_when_its_tenure_ends() => EndsWellAsync(Start(nameof(BlockedApplication.Lead), ""));
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_lock_is_kept_when_its_node_stops_and_its_holder_is_told_when_all_do()
+    public async Task A_lock_is_kept_when_its_node_stops_and_its_holder_is_notified_when_all_nodes_stop()
     {
         Process application = Start(nameof(BlockedApplication.Hold), await StartNodesAsync(3));
 

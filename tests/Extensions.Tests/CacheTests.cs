@@ -10,7 +10,7 @@ public sealed class CacheTests(SharedNode node) : StoreTest(node)
     private readonly Clock _clock = new();
 
     [Fact]
-    public void Instances_share_entries_and_tell_an_empty_one_from_none()
+    public void Instances_share_entries_and_distinguish_an_empty_entry_from_a_missing_one()
     {
         IDistributedCache one = Cache(Remote), other = Cache(Embedded);
         one.Set("k", []);
@@ -21,7 +21,7 @@ public sealed class CacheTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Expired_entries_leave_the_store_without_a_reader()
+    public async Task Expired_entries_are_removed_from_the_store_without_being_read()
     {
         await Cache(Remote).SetAsync("a", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromTicks(1) });
         await Cache(Remote).SetAsync("s", [1], new() { SlidingExpiration = TimeSpan.FromTicks(1) });
@@ -57,7 +57,7 @@ public sealed class CacheTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Sliding_does_not_undo_a_change_beside_it_and_leaves_no_lease()
+    public async Task Sliding_does_not_undo_a_concurrent_change_and_leaves_no_lease()
     {
         IDistributedCache other = Cache(Embedded);
         await other.SetStringAsync("k", "old", Sliding);
@@ -86,7 +86,7 @@ public sealed class CacheTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Mistakes_are_named()
+    public async Task Misuse_of_the_cache_throws_descriptive_exceptions()
     {
         await Embedded.PutAsync(Prefix + "foreign", "a text of another program");
         Assert.Contains(Prefix + "foreign", Assert.Throws<InvalidDataException>(() => Cache(Remote).Get("foreign")).Message);

@@ -37,7 +37,7 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_revocation_counts_although_reads_after_it_fail()
+    public async Task A_revocation_takes_effect_although_reads_after_it_fail()
     {
         int failures = 0;
         IHost issuer = Instance(Embedded), running = Instance(Intercepted.Before(
@@ -76,7 +76,7 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_foreign_key_is_named()
+    public async Task A_foreign_key_under_the_prefix_is_named_in_the_exception()
     {
         await Embedded.PutAsync(Prefix + "foreign", "text");
         Assert.Contains(Prefix + "foreign", Assert.Throws<InvalidDataException>(KeysOf(Instance(Remote)).GetAllKeys).Message);

@@ -56,7 +56,7 @@ public sealed class LayeredEndpointsTests
     }
 
     [Fact]
-    public void Files_are_told_apart_in_a_manager_and_in_a_chained_configuration()
+    public void Files_are_distinguished_in_a_manager_and_in_a_chained_configuration()
     {
         using var manager = new ConfigurationManager();
         manager.AddConfiguration(Files(Array, OwnArray).Build());

@@ -8,11 +8,11 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     private DEngineLockProvider Locks => new(Remote, Prefix, Patience);
 
     [Fact]
-    public void A_wrong_timeout_throws_at_the_call() =>
+    public void An_invalid_timeout_throws_synchronously() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => { _ = new DEngineLockProvider(Remote, Prefix).CreateLock("a").TryAcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
 
     [Fact]
-    public async Task Names_around_and_beyond_the_length_of_a_key_are_locks_of_their_own()
+    public async Task Names_near_and_beyond_the_maximum_key_length_are_distinct_locks()
     {
         var provider = new DEngineLockProvider(Remote, Prefix, Patience);
         foreach (int length in Enumerable.Range(4030 - Prefix.Length, 20).Append(50_000))
@@ -43,7 +43,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Any_holder_of_a_semaphore_makes_room(int leaving)
+    public async Task A_release_by_any_holder_of_a_semaphore_admits_a_waiter(int leaving)
     {
         Handle[] holders = [await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero), await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero)];
         ValueTask<Handle> third = Locks.AcquireSemaphoreAsync("s", 2, Patience);
@@ -106,7 +106,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task The_token_tells_of_a_loss_and_not_of_a_release()
+    public async Task The_lost_token_is_cancelled_by_a_loss_and_not_by_a_release()
     {
         Handle released = await Locks.AcquireLockAsync("l");
         CancellationToken ofReleased = released.HandleLostToken;
@@ -122,14 +122,14 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_lost_answer_does_not_make_a_caller_wait_for_itself()
+    public async Task A_lost_response_does_not_make_a_caller_wait_for_itself()
     {
         await using Handle? held = await new DEngineLockProvider(Intercepted.LosingAnAnswer(Remote), Prefix).TryAcquireLockAsync("l");
         Assert.NotNull(held);
     }
 
     [Fact]
-    public void Different_names_do_not_meet()
+    public void Different_names_do_not_collide()
     {
         string[] names = ["jobs/7", "jobs%2F7", "jobs", "Jobs", "/", ""];
         List<Handle?> held = [.. names.Select(name => Locks.TryAcquireLock(name))];
@@ -138,7 +138,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Mistakes_are_named()
+    public async Task Misuse_of_a_lock_throws_descriptive_exceptions()
     {
         await Embedded.PutAsync(Prefix + "l/foreign", "");
         Assert.Contains("l/foreign", Assert.Throws<InvalidRequestException>(() => Locks.AcquireLock("l", Patience)).Message);

@@ -12,7 +12,7 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
     private IMembershipTable Table => field ??= TableOf(Remote);
 
     [Fact]
-    public async Task A_row_comes_back_whole()
+    public async Task A_row_is_read_back_with_all_its_fields()
     {
         MembershipEntry silo = Silo(1);
         (silo.SiloAddress, silo.RoleName, silo.UpdateZone, silo.FaultZone) = (SiloAddress.New(IPAddress.IPv6Loopback, 1, 7), "role", 2, 3);
@@ -33,7 +33,7 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_refused_write_changes_nothing()
+    public async Task A_rejected_write_changes_nothing()
     {
         TableVersion stale = (await ReadAsync()).Version.Next();
         await InsertAsync(Silo(1));
@@ -47,7 +47,7 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
 
     /// <summary>Silos ignore a table whose version is below one that they have seen.</summary>
     [Fact]
-    public async Task The_version_goes_on_rising_when_a_restore_brings_an_older_table_back()
+    public async Task The_version_keeps_increasing_when_a_restore_brings_an_older_table_back()
     {
         await InsertAsync(Silo(1));
         IReadOnlyList<KeyValueEntry> backup = await StoredAsync();
@@ -98,7 +98,7 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_silo_waits_for_a_leader_and_takes_no_lost_answer_for_a_refusal()
+    public async Task A_silo_waits_for_a_leader_and_does_not_mistake_a_lost_response_for_a_rejection()
     {
         IKeyValueClient store = Intercepted.Before(Remote, nameof(Remote.GetRangeAsync), _ => throw new NoLeaderException("away"));
         IMembershipTable table = TableOf(Intercepted.LosingAnAnswer(store));

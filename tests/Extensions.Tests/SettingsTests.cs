@@ -33,7 +33,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Changes_behind_a_compaction_arrive()
+    public async Task Changes_arrive_even_if_their_history_was_compacted()
     {
         await Embedded.PutAsync(Prefix + "gone", "1");
         using ConfigurationRoot settings = Settings(Intercepted.Before(Remote, nameof(Remote.WatchAsync), async _ =>
@@ -60,7 +60,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task Optional_settings_arrive_after_a_refused_start()
+    public async Task Optional_settings_arrive_after_permission_was_denied_at_startup()
     {
         await Embedded.PutAsync(Prefix + "a", "allowed");
         bool isDenied = true;
@@ -75,7 +75,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
-    public async Task A_restore_between_the_read_and_the_watch_is_noticed(int laterWrites)
+    public async Task A_restore_between_the_read_and_the_watch_is_detected(int laterWrites)
     {
         await using EmbeddedTestCluster lost = await LoggedCluster.StartAsync(nodes: 1), restored = await LoggedCluster.StartAsync(nodes: 1);
         await restored[1].Client.PutAsync(Prefix + "a", "restored");
@@ -88,7 +88,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_listener_that_throws_is_reported_and_ends_nothing_even_if_the_report_throws()
+    public async Task A_listener_that_throws_is_reported_and_updates_continue_even_if_the_report_throws()
     {
         Exception? reported = null;
         using ConfigurationRoot settings = Settings(Remote, new() { OnError = error => throw (reported = error) });
@@ -101,7 +101,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task An_outage_fails_the_start_unless_the_settings_are_optional()
+    public async Task An_outage_fails_the_startup_unless_the_settings_are_optional()
     {
         await Embedded.PutAsync(Prefix + "a", "late");
         bool isAway = true;
@@ -117,7 +117,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task An_outage_after_the_start_is_reported_and_the_last_values_stay()
+    public async Task An_outage_after_startup_is_reported_and_the_last_values_stay()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(nodes: 1);
         await using var client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=30s");
@@ -136,7 +136,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
-    public async Task A_refusal_is_not_waited_out()
+    public async Task A_denied_permission_fails_the_startup_without_waiting_for_the_timeout()
     {
         IHost host = Application(Remote, app => app.AddDEngineConfiguration("forbidden", new() { StartTimeout = Timeout.InfiniteTimeSpan }));
         Exception error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync().WaitAsync(Patience));
