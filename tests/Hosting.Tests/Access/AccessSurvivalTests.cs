@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class AccessSurvivalTests
 {
     [Fact]
-    public async Task They_arrive_by_snapshot_and_survive_a_stop_of_all_nodes()
+    public async Task Users_roles_and_tokens_arrive_by_snapshot_and_survive_a_stop_of_all_nodes()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, Configure);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -39,7 +39,7 @@ public sealed class AccessSurvivalTests
     }
 
     [Fact]
-    public async Task They_arrive_by_backup()
+    public async Task Users_roles_and_tokens_are_restored_from_a_backup()
     {
         using var backup = new MemoryStream();
         string token;
@@ -58,7 +58,7 @@ public sealed class AccessSurvivalTests
     }
 
     [Fact]
-    public async Task A_cluster_of_the_first_level_takes_no_user_and_serves_a_client_with_a_login()
+    public async Task A_cluster_at_the_first_feature_level_rejects_new_roles_and_serves_a_client_with_credentials()
     {
         await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.First };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);

@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class LateAuthenticationTests
 {
     [Fact]
-    public async Task A_caller_admitted_before_logins_were_on_gets_no_backup_and_changes_no_member()
+    public async Task A_caller_admitted_before_authentication_was_enabled_gets_no_backup_and_cannot_transfer_leadership()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         EmbeddedEngine engine = await cluster.LeaderAsync();
@@ -23,7 +23,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_node_without_a_leader_administers_by_the_users_in_its_log()
+    public async Task A_node_without_a_leader_authorizes_admin_requests_by_the_users_in_its_log()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await SecuredCluster.SecureAsync(cluster.Any);
@@ -40,7 +40,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_node_that_may_have_missed_the_switch_gives_root_alone_a_backup_with_roots_hash()
+    public async Task A_node_that_may_have_missed_the_enabling_of_authentication_admits_only_root_to_a_backup()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await SecuredCluster.SecureAsync(cluster.Any);
@@ -52,7 +52,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_node_without_a_leader_asks_for_a_login_if_the_certificate_names_no_user()
+    public async Task A_node_without_a_leader_requires_credentials_if_the_certificate_names_no_user()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await SecuredCluster.SecureAsync(cluster.Any);
@@ -64,7 +64,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_node_that_has_lost_its_users_tells_a_caller_with_another_certificate_how_to_accept_the_loss()
+    public async Task A_node_that_has_lost_its_users_explains_to_a_caller_with_another_certificate_how_to_accept_the_loss()
     {
         await using EngineCluster cluster = await LoseUsersAsync();
         for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
@@ -78,7 +78,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_node_that_has_missed_the_switch_hears_of_it_from_a_peer_without_a_leader()
+    public async Task A_node_that_missed_the_enabling_of_authentication_learns_of_it_from_a_peer_without_a_leader()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(5);
         for (int node = 4; node <= 5; node++) await cluster.StopNodeAsync(node);
@@ -94,7 +94,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_loss_of_all_users_is_accepted_by_root_alone_and_leaves_logins_on_until_they_are_turned_off()
+    public async Task Only_root_can_accept_a_loss_of_all_users_and_authentication_stays_enabled_until_it_is_disabled()
     {
         await using EngineCluster cluster = await LoseUsersAsync();
         for (int node = 2; node <= 3; node++) await cluster.StartNodeAsync(node);
@@ -118,7 +118,7 @@ public sealed class LateAuthenticationTests
     }
 
     [Fact]
-    public async Task A_backup_of_a_directory_that_has_lost_its_users_requires_logins()
+    public async Task A_backup_of_a_directory_that_has_lost_its_users_still_requires_authentication()
     {
         await using EngineCluster damaged = await LoseUsersAsync();
         using var backup = new MemoryStream();

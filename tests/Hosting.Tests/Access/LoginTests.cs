@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class LoginTests
 {
     [Fact]
-    public async Task A_token_serves_at_every_node_until_its_password_goes()
+    public async Task A_token_is_valid_at_every_node_until_its_password_changes()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(3);
         string token = await cluster.Any.TokenOfAsync("app");
@@ -24,7 +24,7 @@ public sealed class LoginTests
     }
 
     [Fact]
-    public async Task A_long_request_without_a_login_is_refused_unread()
+    public async Task A_long_unauthenticated_request_is_rejected_without_being_read()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Limits.MaxValueBytes = 20_000);
         await using DEngineClient stranger = cluster.Connect(null), user = cluster.Connect("app");
@@ -38,7 +38,7 @@ public sealed class LoginTests
     }
 
     [Fact]
-    public async Task Clients_with_a_login_and_the_application_go_on_while_authentication_is_turned_on()
+    public async Task Clients_with_credentials_and_the_application_keep_working_while_authentication_is_being_enabled()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using DEngineClient native = cluster.Connect("app", node: 2), none = cluster.Connect(null, node: 3);
@@ -91,7 +91,7 @@ public sealed class LoginTests
     }
 
     [Fact]
-    public async Task A_certificate_logs_in_the_user_of_its_name()
+    public async Task A_certificate_authenticates_the_user_that_it_names()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         EmbeddedEngine engine = cluster.Any;
@@ -152,7 +152,7 @@ public sealed class LoginTests
     }
 
     [Fact]
-    public async Task A_refusal_names_the_user_and_the_keys_as_text()
+    public async Task A_permission_error_names_the_user_and_the_keys_as_text()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await using DEngineClient native = cluster.Connect("app");

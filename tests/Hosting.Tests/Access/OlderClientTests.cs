@@ -13,7 +13,7 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class OlderClientTests
 {
     [Fact]
-    public async Task It_reads_and_writes_nothing_and_cannot_name_its_own_caller()
+    public async Task A_client_of_the_first_wire_version_cannot_read_write_or_name_its_own_caller()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         long revision = await cluster.Any.Client.PutAsync("own/k", "kept");

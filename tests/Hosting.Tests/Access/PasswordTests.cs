@@ -42,7 +42,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task A_password_that_was_right_serves_no_other_user_and_ends_with_its_change()
+    public async Task A_verified_password_works_for_no_other_user_and_stops_working_when_it_is_changed()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.TokenOfAsync("app");
@@ -53,7 +53,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task An_old_password_that_is_repeated_shuts_out_no_other_client_of_its_address()
+    public async Task Retries_with_an_old_password_do_not_lock_out_other_clients_at_the_same_address()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.Client.Auth.ChangePasswordAsync("app", "second");
@@ -66,7 +66,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task A_password_that_was_refused_serves_once_it_is_set()
+    public async Task A_rejected_password_works_once_it_is_set()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await using DEngineClient early = cluster.Connect("app", password: "second");
@@ -78,7 +78,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task Guesses_that_are_sent_together_and_given_up_still_count()
+    public async Task Guesses_that_are_sent_together_and_cancelled_still_count_toward_the_limit()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.TokenOfAsync("root");
@@ -92,7 +92,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task The_limit_on_guesses_reaches_a_native_client_as_overload_and_passes()
+    public async Task The_limit_on_guesses_reaches_a_native_client_as_a_temporary_overload()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         int guess = 0;
@@ -113,7 +113,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task A_password_that_has_been_misread_is_not_set()
+    public async Task A_password_with_an_encoding_error_is_not_set()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         foreach (string password in (string[])["p\uFFFDss", "p\uD800ss"])
@@ -129,7 +129,7 @@ public sealed class PasswordTests
     [Theory]
     [InlineData(" a,b;c=\"🔑\" ", "")]
     [InlineData("from a file", "\r\n")]
-    public async Task A_password_in_a_section_of_the_configuration_is_taken_as_it_stands(string password, string lineEnd)
+    public async Task A_password_in_a_configuration_section_is_used_verbatim_except_for_its_line_ending(string password, string lineEnd)
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.Client.Auth.ChangePasswordAsync("app", password);

@@ -20,7 +20,7 @@ public sealed class PermissionTests
     }
 
     [Fact]
-    public async Task Permissions_that_touch_cover_a_range_together_and_a_gap_does_not()
+    public async Task Adjacent_permissions_cover_a_range_together_unless_there_is_a_gap()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         StoreAuth auth = cluster.Any.Client.Auth;
@@ -42,7 +42,7 @@ public sealed class PermissionTests
     }
 
     [Fact]
-    public async Task A_lease_that_may_not_be_renewed_does_not_end_the_others()
+    public async Task A_denied_lease_renewal_does_not_fail_the_renewals_of_other_leases()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         long own = await LeaseOfAsync(cluster.Any.Client, "own/a"), foreign = await LeaseOfAsync(cluster.Any.Client, "other/a");
@@ -53,7 +53,7 @@ public sealed class PermissionTests
     }
 
     [Fact]
-    public async Task Administration_names_what_is_wrong()
+    public async Task User_and_role_administration_returns_a_specific_error_code_for_each_mistake()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient client = cluster.Connect("root");

@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Access;
 public sealed class ServicePermissionLevelTests
 {
     [Fact]
-    public async Task Below_feature_level_0_4_a_permission_on_a_service_asks_for_the_upgrade()
+    public async Task Below_feature_level_0_4_a_permission_on_a_service_fails_with_UpgradeRequired()
     {
         await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);

@@ -54,5 +54,5 @@ public sealed class AddressTests
     [InlineData("a b:80")]
     [InlineData("http://a:80")]
     [InlineData("é:80")]
-    public void Anything_else_is_none(string? text) => Assert.False(NodeAddress.TryParse(text, out _));
+    public void Anything_else_is_not_an_address(string? text) => Assert.False(NodeAddress.TryParse(text, out _));
 }

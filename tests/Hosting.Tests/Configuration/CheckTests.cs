@@ -22,7 +22,7 @@ public sealed class CheckTests : IDisposable
     };
 
     [Fact]
-    public void Options_filled_by_hand_pass_when_they_fit()
+    public void Valid_options_built_in_code_pass_the_check()
     {
         DEngineOptions options = Good();
         ConfigurationResult result = ConfigurationLoader.Check(options);
@@ -31,7 +31,7 @@ public sealed class CheckTests : IDisposable
     }
 
     [Fact]
-    public void Options_filled_by_hand_are_judged_like_a_file()
+    public void Options_built_in_code_are_validated_like_a_file()
     {
         DEngineOptions options = Good();
         options.Cluster.NodeId = 7;
@@ -74,7 +74,7 @@ public sealed class CheckTests : IDisposable
     }
 
     [Fact]
-    public void New_options_lack_only_who_and_where()
+    public void New_options_lack_only_the_node_id_the_listen_address_and_the_members()
     {
         IEnumerable<string> fields = ConfigurationLoader.Check(new DEngineOptions { Cluster = { DbRootDir = _place.In("db"), LogDir = _place.In("logs") } })
             .Mistakes.Select(m => m.Field);

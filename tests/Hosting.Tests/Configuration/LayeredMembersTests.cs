@@ -32,7 +32,7 @@ public sealed class LayeredMembersTests : IDisposable
         StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_list_that_is_replaced_as_a_whole_is_not_reported()
+    public async Task A_list_that_is_replaced_entirely_is_not_reported()
     {
         Assert.Empty(await LogOfAsync(Files(Array, "\"[{ id = 1, address = '127.0.0.1:9' }]\"")));
         Assert.Empty(await LogOfAsync(Files(Array, Own), options => options.Cluster.InitialCluster = [new() { Id = 1, Address = "127.0.0.1:9" }]));

@@ -110,7 +110,7 @@ public sealed class LoadingTests : IDisposable
     }
 
     [Fact]
-    public void A_file_of_little_gets_the_defaults_and_no_notice()
+    public void A_minimal_file_gets_the_defaults_and_no_notice()
     {
         ConfigurationResult result = _place.Load(_place.Cluster());
         Assert.Empty(result.Mistakes);
@@ -204,7 +204,7 @@ public sealed class LoadingTests : IDisposable
     }
 
     [Fact]
-    public void A_path_to_nothing_is_a_mistake_that_names_what_is_beside_it()
+    public void A_nonexistent_path_is_a_mistake_that_lists_the_files_in_its_directory()
     {
         _ = _place.Write("config/n1.toml", "");
         Assert.Equal(
@@ -223,7 +223,7 @@ public sealed class LoadingTests : IDisposable
     }
 
     [Fact]
-    public void Directories_are_made_and_left_empty_and_absolute()
+    public void Directories_are_created_empty_and_their_paths_are_made_absolute()
     {
         string relative = Path.GetRelativePath(Environment.CurrentDirectory, _place.In("deep/er"));
         DEngineOptions o = _place.Options(_place.Cluster().Replace(_place.In("logs"), relative, StringComparison.Ordinal));

@@ -9,7 +9,7 @@ public sealed class MistakeTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public void All_mistakes_are_reported_at_once_in_the_order_of_the_file() => Assert.Equal(
+    public void All_mistakes_are_reported_together_in_the_order_of_the_file() => Assert.Equal(
         [
             "n1.toml:2: cluster.node_id: found 0, allowed: 1 to 4294967295",
             "n1.toml:3: cluster.listen_address: found \"nowhere\", allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",
@@ -50,7 +50,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("election_timeout_min = 100", "n1.toml:8: raft.replication.rpc_append_entries_clock_in_ms: found 100 (the default), allowed: less than half of raft.election.election_timeout_min (100 ms): at most 49 ms")]
     [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: less than raft.election.election_timeout_min (100 ms), allowing for 5% clock drift on each node: at most 90 ms")]
     [InlineData("election_timeout_max = 1000", "n1.toml:8: raft.election.election_timeout_min: found 1000 (the default), allowed: less than raft.election.election_timeout_max (1000 ms)")]
-    public void Times_that_do_not_fit_together_are_placed_at_the_one_that_was_given(string line, string expected) =>
+    public void Conflicting_timeouts_are_reported_at_the_line_of_the_one_that_was_set(string line, string expected) =>
         Assert.Contains(expected, _place.Mistakes(_place.Cluster($"[raft.election]\n{line}")));
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: a unique address; cluster.initial_cluster[0] already has this address")]
-    public void Members_that_do_not_fit_together(string cluster, string expected) => Assert.Equal([expected], _place.Mistakes(WithDirectories(cluster)));
+    public void An_inconsistent_member_list_gives_one_mistake(string cluster, string expected) => Assert.Equal([expected], _place.Mistakes(WithDirectories(cluster)));
 
     [Theory]
     [InlineData("[raft.persistence]\nflush_policy = \"Sometimes\"", "n1.toml:8: raft.persistence.flush_policy: found \"Sometimes\", allowed: \"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }")]
@@ -92,12 +92,12 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.batching]\nmax_batch_size = 99999999999999", "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
-    public void One_slip_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Mistakes(_place.Cluster(rest)));
+    public void One_mistake_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Mistakes(_place.Cluster(rest)));
 
     [Theory]
     [InlineData("role = 3, status = 3", "status: found 3")]
     [InlineData("role = 4, status = 1", "role: found 4")]
-    public void A_member_in_the_later_numbering_of_d_engine_is_told_to_use_names(string numbers, string found)
+    public void A_member_in_the_later_numbering_of_d_engine_gets_the_advice_to_use_names(string numbers, string found)
     {
         string mistake = Assert.Single(_place.Mistakes(_place.Cluster().Replace("9082\"", $"9082\", {numbers}", StringComparison.Ordinal)));
         Assert.Contains(found, mistake, StringComparison.Ordinal);
@@ -116,7 +116,7 @@ public sealed class MistakeTests : IDisposable
     }
 
     [Fact]
-    public void What_is_required_is_asked_for_at_its_table_or_at_the_top()
+    public void A_missing_required_field_is_reported_at_its_table_or_at_the_top_of_the_file()
     {
         Assert.Equal(
             ["n1.toml:1: cluster.node_id: ", "n1.toml:1: cluster.listen_address: ", "n1.toml:1: cluster.initial_cluster: "],
@@ -127,7 +127,7 @@ public sealed class MistakeTests : IDisposable
     }
 
     [Fact]
-    public void What_may_stand_in_an_unreadable_place_is_not_called_missing() =>
+    public void A_field_that_may_be_in_an_unparsable_section_is_not_reported_as_missing() =>
         Assert.Equal(["n1.toml:1: syntax: "], _place.Mistakes("[?]\nnode_id = 1").Select(UpToFound));
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[storage]", "[storage]\nlog = \"memory\"",
         "storage.log: the in-memory log loses all votes and entries when the process exits; use it only for tests")]
     [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: watches read directly from the history, without a queue")]
-    public void What_is_no_mistake_but_should_be_known_is_a_notice(string from, string to, string expected)
+    public void A_valid_but_questionable_setting_gives_a_notice(string from, string to, string expected)
     {
         ConfigurationResult result = _place.Load(_place.Cluster("[storage]").Replace(from, to, StringComparison.Ordinal));
         Assert.Empty(result.Mistakes);

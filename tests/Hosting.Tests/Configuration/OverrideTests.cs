@@ -52,7 +52,7 @@ public sealed class OverrideTests : IDisposable
         _place.Load(_place.Cluster(), new Dictionary<string, string> { ["RAFT__CLUSTER__NODE_ID"] = "2", ["RAFT__OTHER"] = "2" }).Notices);
 
     [Fact]
-    public void A_whole_configuration_may_come_from_outside_the_file()
+    public void A_complete_configuration_may_come_from_outside_the_file()
     {
         ConfigurationResult result = _place.Load("", new Dictionary<string, string>
         {
@@ -101,7 +101,7 @@ public sealed class OverrideTests : IDisposable
     }
 
     [Fact]
-    public void A_mistake_between_fields_is_placed_at_the_variable_that_made_it()
+    public void A_conflict_between_fields_is_reported_at_the_variable_that_caused_it()
     {
         ConfigurationResult result = _place.Load(
             _place.Cluster(), new Dictionary<string, string> { ["DENGINE__RAFT__REPLICATION__RPC_APPEND_ENTRIES_CLOCK_IN_MS"] = "600" });
@@ -112,7 +112,7 @@ public sealed class OverrideTests : IDisposable
     }
 
     [Fact]
-    public void A_variable_that_replaces_the_members_is_asked_for_all_that_they_need()
+    public void A_variable_that_replaces_the_members_must_supply_all_their_required_fields()
     {
         ConfigurationResult result = _place.Load(
             _place.Cluster(), new Dictionary<string, string> { ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = "[{ id = 1 }]" });
@@ -122,7 +122,7 @@ public sealed class OverrideTests : IDisposable
     }
 
     [Fact]
-    public void Mistakes_of_the_environment_are_reported_beside_a_file_that_is_not_there()
+    public void Mistakes_in_the_environment_are_reported_in_addition_to_a_missing_file()
     {
         ConfigurationResult result = ConfigurationLoader.Load(
             _place.In("none"), new Dictionary<string, string> { ["DENGINE__CLUSTER__NODE_ID"] = "x" }, []);

@@ -23,7 +23,7 @@ public sealed class PathTests : IDisposable
     [InlineData("$HOME/data")]
     [InlineData("${HOME}/data")]
     [InlineData("%HOME%/data")]
-    public void A_directory_in_the_home_is_there(string directory)
+    public void A_path_that_starts_with_the_home_directory_is_expanded(string directory)
     {
         ConfigurationResult result = Load(directory);
         Assert.Equal((_place.In("data"), _place.In("data")), (result.Options?.Cluster.DbRootDir, result.Options?.Cluster.LogDir));
@@ -33,7 +33,7 @@ public sealed class PathTests : IDisposable
     [Theory]
     [InlineData("$UNSET/data", "$UNSET is not set")]
     [InlineData("~ada/data", "~ada is not a known home directory")]
-    public void What_cannot_be_expanded_is_refused_and_not_made(string directory, string cause)
+    public void A_path_that_cannot_be_expanded_is_rejected_and_not_created(string directory, string cause)
     {
         Assert.Equal([$"\"{directory}\", and {cause}", $"\"{directory}\", and {cause}"], Load(directory).Mistakes.Select(m => m.Found));
         Assert.False(Directory.Exists(directory));
@@ -53,7 +53,7 @@ public sealed class PathTests : IDisposable
     }
 
     [Fact]
-    public void A_variable_further_in_is_part_of_the_name_and_gets_a_notice() =>
+    public void A_variable_in_the_middle_of_a_path_is_taken_literally_and_gets_a_notice() =>
         Assert.Contains("only a variable at the start", Load(_place.In("$USER")).Notices[0], StringComparison.Ordinal);
 
     [Fact]

@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 public sealed class SchemaTests
 {
     [Fact]
-    public void Each_field_is_in_the_table_once_and_says_what_it_decides()
+    public void Each_field_is_in_the_schema_once_and_has_a_summary()
     {
         Assert.Distinct(ConfigurationSchema.Fields.Select(f => f.Path), StringComparer.OrdinalIgnoreCase);
         Assert.All(ConfigurationSchema.Fields, f => Assert.EndsWith(".", f.Summary, StringComparison.Ordinal));
@@ -26,7 +26,7 @@ public sealed class SchemaTests
     }
 
     [Fact]
-    public void The_nearest_name_is_by_fewest_changes_and_forgives_the_wrong_table()
+    public void The_nearest_name_has_the_smallest_edit_distance_and_tolerates_the_wrong_table()
     {
         string Nearest(string name) => NearestName.Of(name, ConfigurationSchema.Fields.Select(f => f.Path));
         Assert.Equal("cluster.node_id", Nearest("cluster.nodeid"));
@@ -48,7 +48,7 @@ public sealed class SchemaTests
 
     /// <summary>Run once with DENGINE_REWRITE=1 to regenerate the page.</summary>
     [Fact]
-    public void The_reference_page_is_what_the_table_says()
+    public void The_reference_page_matches_the_schema()
     {
         string page = Path.Combine(Repository(), "docs", "reference", "configuration.md");
         if (Environment.GetEnvironmentVariable("DENGINE_REWRITE") == "1")

@@ -30,7 +30,7 @@ public sealed class SectionTests : IDisposable
     [InlineData("""{ "Cluster": { "InitialCluster": { "west": { "Id": 9, "Address": "w:1", "Role": 3, "Status": "ReadOnly" }, "10": { "Id": 8, "Address": "e:1" } } } }""")]
     [InlineData("""{ "Persistence": { "FlushPolicy": { "Immediate": {}, "Batch": {} } }, "Tls": {}, "Watch": null, "Cluster": { "ClusterId": "007" } }""")]
     [InlineData("""{ "Persistence": { "FlushPolicy": "Immediate" }, "Cluster": { "InitialCluster": [{ "Role": "Voter", "Status": 0, "Witness": false }] } }""")]
-    public void What_the_binder_of_NET_accepts_means_the_same(string json)
+    public void Values_that_the_NET_binder_accepts_have_the_same_meaning(string json)
     {
         DEngineOptions expected = new();
         Build(json).GetSection(_section).Bind(expected, binder => binder.ErrorOnUnknownConfiguration = true);
@@ -119,7 +119,7 @@ public sealed class SectionTests : IDisposable
         "a duplicate setting", Assert.Single(Mistakes("""{ "Cluster": { "ClusterId": "a", "cluster_id": "b" } }""")), StringComparison.Ordinal);
 
     [Fact]
-    public void Code_may_replace_a_placeholder_and_answers_for_its_own_values()
+    public void Code_may_replace_a_placeholder_and_its_own_invalid_values_are_attributed_to_it()
     {
         const string Placeholder = """{ "Cluster": { "NodeId": 0 } }""";
         Assert.Equal(2u, Read(Placeholder, options => options.Cluster.NodeId = 2).Cluster.NodeId);
@@ -128,7 +128,7 @@ public sealed class SectionTests : IDisposable
     }
 
     [Fact]
-    public void A_section_that_is_missing_is_asked_for_by_its_keys()
+    public void A_missing_section_is_reported_by_its_required_keys()
     {
         using ServiceProvider provider = new ServiceCollection().AddDEngine(new ConfigurationBuilder().Build().GetSection("DEngine"))
             .Configure<DEngineOptions>(options => options.Cluster.DbRootDir = _place.In("db")).BuildServiceProvider();

@@ -42,7 +42,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("node_id = 1\n", "node_id = 1\r", 2)]
     [InlineData("[cluster]", "[cluster", 1)]
     [InlineData("db_root_dir", "[cluster]\ndb_root_dir", 5)]
-    public void One_slip_of_syntax_gives_one_mistake_on_its_line(string from, string to, int line)
+    public void One_syntax_error_gives_one_mistake_on_its_line(string from, string to, int line)
     {
         ConfigurationMistake mistake = Assert.Single(_place.Load(_place.Cluster().Replace(from, to, StringComparison.Ordinal)).Mistakes);
         Assert.Equal((_place.In("n1.toml"), line, "syntax"), (mistake.Source, mistake.Line, mistake.Field));
@@ -67,7 +67,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData(true, true)]
     [InlineData(false, false)]
     [InlineData(true, false)]
-    public void A_file_in_UTF_16_is_read_unless_it_is_cut(bool isBigEndian, bool hasMark)
+    public void A_file_in_UTF_16_is_read_unless_it_is_truncated(bool isBigEndian, bool hasMark)
     {
         var encoding = new UnicodeEncoding(isBigEndian, hasMark);
         File.WriteAllText(_place.In("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
@@ -86,7 +86,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("```", "remove the Markdown fence")]
     [InlineData("[raft.snapshot]\nenable = True", "true or false in lower case")]
     [InlineData("[raft.election]\nelection_timeout_min = 1000ms", "without a unit")]
-    public void A_usual_slip_is_named_in_plain_words(string lines, string hint) =>
+    public void A_common_syntax_error_gets_a_plain_hint(string lines, string hint) =>
         Assert.Contains(hint, string.Concat(_place.Mistakes(_place.Load(_place.Cluster(lines)))), StringComparison.Ordinal);
 
     [Theory]
@@ -105,7 +105,7 @@ public sealed class SyntaxTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_cut_or_mistyped_anywhere_gives_errors_within_it_and_no_exception()
+    public void A_file_that_is_truncated_or_mistyped_anywhere_gives_errors_within_it_and_no_exception()
     {
         const string Text = "[cluster]\nnode_id = 0\ninitial_cluster = [\n  { id = 1, address = \"a\\u0062:1\" },\n]\n[[raft.x]]\n'y' = \"\"\"z\"\"\"";
         for (int at = 0; at < Text.Length; at++)

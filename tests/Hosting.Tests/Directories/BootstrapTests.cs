@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Directories;
 public sealed class BootstrapTests
 {
     [Fact]
-    public async Task Without_bootstrap_an_empty_directory_says_what_it_waits_for_and_one_with_data_starts_as_ever()
+    public async Task Without_bootstrap_an_empty_directory_reports_what_it_waits_for_and_one_with_data_starts_normally()
     {
         await using var cluster = new EngineCluster(1);
         EmbeddedEngine empty = await cluster.StartNodeAsync(1, options => options.Cluster.Bootstrap = false);
@@ -22,7 +22,7 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public async Task A_client_waits_for_its_own_cluster_and_writes_nothing_at_the_emptied_founder()
+    public async Task A_client_waits_for_its_own_cluster_and_writes_nothing_at_the_wiped_founder()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });

@@ -11,7 +11,7 @@ public sealed class LostPartsTests
     [Theory]
     [InlineData(LogStorageKind.Wal)]
     [InlineData(LogStorageKind.Faster)]
-    public async Task Logs_that_were_exchanged_while_each_identity_stayed_are_refused(LogStorageKind kind)
+    public async Task Logs_that_were_swapped_without_their_identity_files_are_rejected(LogStorageKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, options => options.Storage.Log = kind);
         await cluster.Any.Client.PutAsync("a", "1");
@@ -69,7 +69,7 @@ public sealed class LostPartsTests
     [Theory]
     [InlineData(LogStorageKind.Wal)]
     [InlineData(LogStorageKind.Faster)]
-    public async Task A_lone_node_whose_log_is_gone_is_refused_and_starts_when_it_is_back(LogStorageKind kind)
+    public async Task A_lone_node_whose_log_is_missing_fails_to_start_and_starts_when_the_log_is_back(LogStorageKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.Log = kind);
         await cluster.Any.Client.PutAsync("a", "1");

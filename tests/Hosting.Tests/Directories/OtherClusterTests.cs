@@ -8,7 +8,7 @@ public sealed class OtherClusterTests
 {
     /// <summary>The others do not know node 1. They reject it as a non-member, but still report which cluster they belong to.</summary>
     [Fact]
-    public async Task It_serves_nothing_until_one_of_the_others_has_been_emptied()
+    public async Task A_node_of_another_cluster_serves_nothing_until_one_of_the_others_has_been_wiped()
     {
         await using var cluster = new EngineCluster(3);
         await FormBothAsync(cluster, others: [.. cluster.OptionsOf(2).Cluster.InitialCluster.Where(member => member.Id != 1)]);
@@ -29,7 +29,7 @@ public sealed class OtherClusterTests
     }
 
     [Fact]
-    public async Task It_hears_of_the_other_cluster_also_where_it_cannot_reach_it()
+    public async Task A_node_learns_of_the_other_cluster_even_if_it_cannot_connect_to_it()
     {
         await using var cluster = new EngineCluster(3);
         List<ClusterMember> others = [.. cluster.OptionsOf(2).Cluster.InitialCluster];

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Directories;
 public sealed class RestartedAloneTests
 {
     [Fact]
-    public async Task A_node_that_is_started_without_a_majority_shows_what_it_had_shown()
+    public async Task A_node_that_restarts_without_a_majority_serves_the_state_that_it_served_before()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -27,7 +27,7 @@ public sealed class RestartedAloneTests
     }
 
     [Fact]
-    public async Task Nothing_is_no_backup()
+    public async Task A_node_without_any_state_rejects_a_backup_request()
     {
         await using var cluster = new EngineCluster(3);
         EmbeddedEngine alone = await cluster.StartNodeAsync(1);

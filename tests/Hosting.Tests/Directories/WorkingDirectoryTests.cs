@@ -27,7 +27,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_store_under_the_content_root_is_named_at_every_startup_that_uses_another(bool usesFile)
+    public async Task A_store_under_the_content_root_is_logged_at_every_startup_that_uses_another_store(bool usesFile)
     {
         await CreateStoreAsync(_place.In(_relative));
         string file = _place.Write("n1.toml", $$"""

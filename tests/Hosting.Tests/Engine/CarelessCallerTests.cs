@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class CarelessCallerTests
 {
     [Fact]
-    public async Task Callers_that_block_or_await_twice_get_their_answers_and_so_do_the_others()
+    public async Task Callers_that_block_or_await_twice_get_their_results_and_so_do_the_others()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -48,7 +48,7 @@ public sealed class CarelessCallerTests
     }
 
     [Fact]
-    public async Task A_request_leaves_nothing_at_a_token_that_outlives_it_or_at_the_node()
+    public async Task A_finished_request_is_not_kept_alive_by_a_long_lived_token_or_by_the_node()
     {
         await using EngineCluster cluster = await Access.SecuredCluster.StartAsync(1, options => options.ReadConsistency.AllowClientOverride = false);
         using var lasting = new CancellationTokenSource();

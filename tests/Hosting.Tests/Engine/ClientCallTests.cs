@@ -26,7 +26,7 @@ public sealed class ClientCallTests(ClientCallTests.OneNode node) : IClassFixtur
     }
 
     [Fact]
-    public async Task Half_of_a_surrogate_pair_is_refused_wherever_text_is_taken()
+    public async Task A_lone_surrogate_is_rejected_wherever_text_is_accepted()
     {
         IKeyValueClient store = node.Store(isRemote: false);
         string cut = "cut/\U0001F600"[..^1];

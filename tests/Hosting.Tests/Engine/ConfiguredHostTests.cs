@@ -26,7 +26,7 @@ public sealed class ConfiguredHostTests
     }
 
     [Fact]
-    public async Task A_later_source_changes_what_an_earlier_one_said()
+    public async Task A_later_source_overrides_an_earlier_one()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = HostWith(services =>
@@ -37,7 +37,7 @@ public sealed class ConfiguredHostTests
     }
 
     [Fact]
-    public async Task Mistakes_end_the_start_and_name_the_options()
+    public async Task Mistakes_fail_the_startup_and_name_the_options()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = HostWith(services => services.AddDEngine(SectionOf(cluster, ("Cluster:NodeId", "0"), ("Batching:MaxBatchSiz", "1"))));
@@ -80,7 +80,7 @@ public sealed class ConfiguredHostTests
     }
 
     [Fact]
-    public async Task Mistakes_in_the_section_of_a_client_end_the_start()
+    public async Task Mistakes_in_the_section_of_a_client_fail_the_startup()
     {
         IConfiguration configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(new Dictionary<string, string?> { ["Store:Endpoint"] = "a:1", ["Store:RequestTimeout"] = "soon" }).Build();
@@ -90,7 +90,7 @@ public sealed class ConfiguredHostTests
     }
 
     [Fact]
-    public async Task A_mistake_in_a_file_ends_the_start_and_names_its_line()
+    public async Task A_mistake_in_a_file_fails_the_startup_and_names_its_line()
     {
         using var place = new Configuration.Workplace();
         string file = place.In("n1.toml");

@@ -42,7 +42,7 @@ public sealed class ConnectionStringTests
     [InlineData("3s", 3000)]
     [InlineData("00:01:00", 60_000)]
     [InlineData("Infinite", -1)]
-    public void A_time_is_milliseconds_unless_it_says_otherwise(string text, int milliseconds) =>
+    public void A_duration_without_a_unit_is_in_milliseconds(string text, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), ConnectionString.Parse($"a:1,requestTimeout={text}").RequestTimeout);
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class ConnectionStringTests
     [InlineData("a:1,password=top,secret")]
     [InlineData("http://ada:secret@a:1")]
     [InlineData("http://a:1/?password=secret")]
-    public void A_password_is_refused_and_not_repeated(string text)
+    public void A_misplaced_password_is_rejected_and_not_echoed_in_the_error(string text)
     {
         Assert.DoesNotContain("secret", Assert.Throws<ArgumentException>(() => ConnectionString.Parse(text)).Message, StringComparison.Ordinal);
         Assert.False(ConnectionString.TryParseEndpoints(text, out _, out string? mistake));

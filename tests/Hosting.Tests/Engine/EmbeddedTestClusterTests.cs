@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class EmbeddedTestClusterTests
 {
     [Fact]
-    public async Task A_node_without_the_http_api_names_the_method_beside_a_command()
+    public async Task A_node_without_the_http_api_names_the_equivalent_method_next_to_a_command()
     {
         using RecordingLoggers loggers = new();
         using PortReservation absent = new(IPAddress.Loopback);

@@ -11,7 +11,7 @@ public sealed class EngineObserverTests
 {
     /// <summary>Regression test. Nodes kept reporting that no leader could be elected without a node that had already returned.</summary>
     [Fact]
-    public void A_member_that_is_back_is_not_called_missing_any_more()
+    public void A_member_that_has_returned_is_no_longer_reported_as_missing()
     {
         using var loggers = new RecordingLoggers();
         using var metrics = new EngineMetrics(2);

@@ -10,7 +10,7 @@ public sealed class FasterStorageTests
     private const int Keys = 300;
 
     [Fact]
-    public async Task A_node_alone_does_everything_and_finds_it_again_after_a_restart()
+    public async Task A_single_node_serves_reads_and_writes_and_keeps_its_data_across_a_restart()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, OnFaster);
         IKeyValueClient client = cluster.Any.Client;
@@ -33,7 +33,7 @@ public sealed class FasterStorageTests
     }
 
     [Fact]
-    public async Task Three_nodes_fail_over_and_one_that_was_away_gets_a_snapshot()
+    public async Task Three_nodes_fail_over_and_one_that_was_down_gets_a_snapshot()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
         {
@@ -60,7 +60,7 @@ public sealed class FasterStorageTests
     [Theory]
     [InlineData(StateMachineKind.Memory, StateMachineKind.Faster)]
     [InlineData(StateMachineKind.Faster, StateMachineKind.Memory)]
-    public async Task A_node_may_come_back_with_the_other_state_machine(StateMachineKind before, StateMachineKind after)
+    public async Task A_node_may_restart_with_the_other_state_machine(StateMachineKind before, StateMachineKind after)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
         {
@@ -79,7 +79,7 @@ public sealed class FasterStorageTests
     [Theory]
     [InlineData(LogStorageKind.Wal, LogStorageKind.Faster, "a write-ahead log")]
     [InlineData(LogStorageKind.Faster, LogStorageKind.Wal, "a log on FASTER")]
-    public async Task A_directory_with_a_log_of_the_other_kind_is_refused_and_left_as_it_is(LogStorageKind before, LogStorageKind after, string found)
+    public async Task A_directory_with_a_log_of_the_other_kind_is_rejected_and_left_unchanged(LogStorageKind before, LogStorageKind after, string found)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.Log = before);
         await cluster.Any.Client.PutAsync("a", "1");
@@ -94,7 +94,7 @@ public sealed class FasterStorageTests
     }
 
     [Fact]
-    public async Task A_damaged_log_is_refused_with_a_reason()
+    public async Task A_corrupt_log_is_rejected_with_a_reason()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, OnFaster);
         await PutAsync(cluster, "value");

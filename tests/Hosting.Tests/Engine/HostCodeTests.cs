@@ -47,7 +47,7 @@ public sealed partial class HostCodeTests
     }
 
     [Fact]
-    public async Task Writes_go_on_while_a_meter_listener_hangs()
+    public async Task Writes_continue_while_a_meter_listener_hangs()
     {
         const uint Node = 4711;
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,7 +71,7 @@ public sealed partial class HostCodeTests
     }
 
     [Fact]
-    public async Task An_apply_that_holds_the_loop_up_is_named_with_its_entry_before_and_after_it_returns()
+    public async Task An_apply_that_blocks_the_loop_is_logged_with_its_entry_before_and_after_it_returns()
     {
         using var goOn = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
@@ -90,7 +90,7 @@ public sealed partial class HostCodeTests
     }
 
     [Fact]
-    public async Task A_raise_that_holds_the_loop_up_is_named_with_its_state_machine()
+    public async Task A_version_raise_that_blocks_the_loop_is_logged_with_its_state_machine()
     {
         using var goOn = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };

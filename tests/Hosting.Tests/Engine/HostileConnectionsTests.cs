@@ -84,7 +84,7 @@ public sealed class HostileConnectionsTests
     }
 
     [Fact]
-    public async Task What_is_no_command_never_reaches_the_log()
+    public async Task A_malformed_command_never_reaches_the_log()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         long before = (await cluster.Any.GetStatusAsync()).LastIndex;

@@ -45,7 +45,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public async Task What_cannot_be_is_refused_with_the_reason_and_changes_nothing()
+    public async Task An_impossible_membership_change_is_rejected_with_the_reason_and_changes_nothing()
     {
         await using var cluster = new EngineCluster(3) { RequestTimeout = TimeSpan.FromSeconds(5) };
         EmbeddedEngine first = await StartAsync(cluster, 1);
@@ -88,7 +88,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public async Task A_learner_that_makes_no_progress_is_removed_and_the_log_says_why()
+    public async Task A_learner_that_makes_no_progress_is_removed_and_the_reason_is_logged()
     {
         await using var cluster = new EngineCluster(2, options => options.Promotion.StaleLearnerThresholdSeconds = 1);
         await StartAsync(cluster, 1, change: options => options.Cluster.InitialCluster = Listed(cluster, 2, 2, MemberStatus.Promotable));
@@ -111,7 +111,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public async Task It_also_hears_of_nodes_that_connected_before_it_formed_a_cluster_and_send_nothing()
+    public async Task A_wiped_founder_detects_silent_nodes_that_connected_before_it_formed_a_cluster()
     {
         await using var cluster = new EngineCluster(3);
         await StartAsync(cluster, 1);

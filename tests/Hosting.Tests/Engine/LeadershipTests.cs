@@ -28,7 +28,7 @@ public sealed class LeadershipTests
 
     /// <summary>An application that works while its node leads has to stop before another one begins.</summary>
     [Fact]
-    public async Task A_leader_that_stops_says_that_it_leads_no_more_before_another_node_does()
+    public async Task A_leader_that_stops_reports_the_end_of_its_leadership_before_another_node_leads()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -55,7 +55,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task Leadership_goes_where_it_is_sent_and_everyone_is_told()
+    public async Task A_transfer_moves_leadership_to_its_target_and_notifies_subscribers()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -77,7 +77,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task The_leader_knows_how_far_everyone_is_and_who_is_away()
+    public async Task The_leader_reports_each_members_lag_and_which_members_are_down()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();

@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class MachineNoteTests
 {
     [Fact]
-    public void It_is_found_by_the_next_process_on_the_same_data_directory_until_it_is_removed()
+    public void The_marker_is_found_by_the_next_process_on_the_same_data_directory_until_it_is_removed()
     {
         string memory = Directory.CreateTempSubdirectory("dengine-test-").FullName;
         try
@@ -28,7 +28,7 @@ public sealed class MachineNoteTests
     }
 
     [Fact]
-    public void A_machine_without_such_a_place_keeps_no_note()
+    public void A_machine_without_a_shared_memory_directory_keeps_no_marker()
     {
         var note = new SharedMemoryMarker("/nowhere/at/all", new NodeIdentity(7));
         note.Write();

@@ -3,7 +3,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class NativeClientTests
 {
     [Fact]
-    public async Task A_result_does_not_show_the_buffer_of_its_caller()
+    public async Task A_result_does_not_alias_the_buffer_of_its_caller()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient client = DEngineClient.Connect(cluster.EndpointOf(1));
@@ -65,7 +65,7 @@ public sealed class NativeClientTests
     }
 
     [Fact]
-    public async Task Without_a_cluster_requests_end_with_no_leader_and_limits_are_kept_before_anything_is_sent()
+    public async Task Without_a_cluster_requests_fail_with_no_leader_and_limits_are_enforced_before_anything_is_sent()
     {
         var options = new DEngineClientOptions { Endpoints = ["127.0.0.1:1"], RequestTimeout = TimeSpan.FromMilliseconds(200) };
         await using var client = new DEngineClient(options);

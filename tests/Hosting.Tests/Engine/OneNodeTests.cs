@@ -25,7 +25,7 @@ public sealed class OneNodeTests
     }
 
     [Fact]
-    public async Task A_log_in_memory_needs_no_directory_and_forgets()
+    public async Task An_in_memory_log_loses_its_data_at_a_restart_and_logs_a_notice()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.Log = LogStorageKind.Memory);
         await cluster.Any.Client.PutAsync("a", "1");
@@ -37,7 +37,7 @@ public sealed class OneNodeTests
     }
 
     [Fact]
-    public async Task Status_metrics_and_role_lines_tell_the_same_story()
+    public async Task Status_metrics_and_logged_role_changes_agree()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, EngineCluster.Steady);
         await cluster.Any.Client.PutAsync("a", "1");
@@ -61,7 +61,7 @@ public sealed class OneNodeTests
     }
 
     [Fact]
-    public async Task Limits_are_kept_before_anything_is_sent()
+    public async Task Limits_are_enforced_before_anything_is_sent()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient client = cluster.Any.Client;
@@ -76,7 +76,7 @@ public sealed class OneNodeTests
     }
 
     [Fact]
-    public async Task What_is_cancelled_before_a_leader_has_it_ends_as_cancelled()
+    public async Task A_request_that_is_cancelled_before_it_reaches_a_leader_ends_as_cancelled()
     {
         // With one node of three running, nothing can be committed.
         await using var cluster = new EngineCluster(3);

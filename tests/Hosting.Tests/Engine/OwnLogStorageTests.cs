@@ -47,7 +47,7 @@ public sealed class OwnLogStorageTests
     }
 
     [Fact]
-    public async Task The_hosts_log_is_refused_beside_a_built_in_one_and_with_MemFirst()
+    public async Task The_hosts_log_is_rejected_if_a_built_in_log_exists_and_with_MemFirst()
     {
         EngineServices own = new() { LogStorage = _ => new MemoryLog() };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);

@@ -18,7 +18,7 @@ public sealed class ReadinessTests
 
     /// <summary>Regression test. Callers used to wait for their full timeout, and then got an error that too few nodes were up.</summary>
     [Fact]
-    public async Task A_node_on_an_older_image_of_its_directory_refuses_at_once_and_says_what_to_do()
+    public async Task A_node_on_a_stale_copy_of_its_directory_rejects_requests_immediately_and_names_the_remedy()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         int follower = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;

@@ -14,7 +14,7 @@ public sealed class RecoveryStageTests
     private const string Builds = @"is loading the snapshot that it received from the leader, and has read (9\.9|10\.0) of 12\.0 MiB";
 
     [Fact]
-    public async Task An_empty_member_that_is_replaced_tells_probes_and_callers_each_stage_and_asks_for_no_command()
+    public async Task An_empty_member_that_is_replaced_reports_each_stage_to_probes_and_callers_and_suggests_no_command()
     {
         using var mayFinish = new ManualResetEventSlim();
         await using EngineCluster cluster = await StartAsync(
@@ -38,7 +38,7 @@ public sealed class RecoveryStageTests
     }
 
     [Fact]
-    public async Task A_member_that_gets_a_state_tells_a_reader_so_and_does_not_blame_the_other_voters()
+    public async Task A_member_that_is_loading_a_snapshot_reports_that_to_a_reader_and_does_not_blame_the_other_voters()
     {
         using var mayFinish = new ManualResetEventSlim();
         await using EngineCluster cluster = await StartAsync();
@@ -103,7 +103,7 @@ public sealed class RecoveryStageTests
     }
 
     [Fact]
-    public async Task A_node_that_has_lost_its_log_with_the_power_says_how_far_its_leader_has_brought_it()
+    public async Task A_node_that_lost_entries_in_a_power_failure_reports_its_progress_in_catching_up()
     {
         using var mayFinish = new ManualResetEventSlim();
         await using EngineCluster cluster = await StartAsync(options => options.Persistence.Strategy = PersistenceStrategy.MemFirst);
@@ -124,7 +124,7 @@ public sealed class RecoveryStageTests
     }
 
     [Fact]
-    public async Task A_member_that_is_fed_entries_says_how_far_it_has_to_go()
+    public async Task A_member_that_is_catching_up_from_the_log_reports_how_far_it_has_to_go()
     {
         using var isFast = new ManualResetEventSlim();
         await using EngineCluster cluster = await StartAsync(options => options.Snapshot = new SnapshotOptions());
@@ -142,7 +142,7 @@ public sealed class RecoveryStageTests
     }
 
     [Fact]
-    public async Task A_start_says_how_much_of_its_snapshot_it_has_read()
+    public async Task Startup_reports_how_much_of_the_snapshot_it_has_read()
     {
         using var mayFinish = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1, SavesEarly);
@@ -165,7 +165,7 @@ public sealed class RecoveryStageTests
     }
 
     [Fact]
-    public async Task A_halted_state_machine_that_takes_the_state_of_a_peer_says_so()
+    public async Task A_halted_state_machine_reports_that_it_is_being_rebuilt_from_a_peer()
     {
         using var mayFinish = new ManualResetEventSlim();
         await using EngineCluster cluster = await StartAsync(options => options.Snapshot = new SnapshotOptions());

@@ -8,7 +8,7 @@ public sealed class RecoveryTests
     private const int Keys = 200;
 
     [Fact]
-    public async Task What_is_acknowledged_outlives_the_process_and_is_not_synced_yet()
+    public async Task Acknowledged_writes_survive_a_process_kill_before_they_are_synced()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, MemoryFirst);
         long syncs = cluster.Any.Metrics.DiskSyncs;
@@ -27,7 +27,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task A_stop_in_order_leaves_nothing_to_recover_from_whatever_the_machine_does_next()
+    public async Task A_clean_stop_needs_no_recovery_even_after_a_reboot()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, MemoryFirst);
         await PutAsync(cluster);
@@ -40,7 +40,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task A_node_that_lost_its_tail_with_the_power_is_brought_up_to_date_before_it_counts()
+    public async Task A_node_that_lost_its_tail_in_a_power_failure_is_brought_up_to_date_before_it_counts()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
@@ -62,7 +62,7 @@ public sealed class RecoveryTests
 
     /// <summary>All three lose power together. No node leads until all have reported, and then the possible loss is recorded.</summary>
     [Fact]
-    public async Task A_majority_that_lost_power_waits_for_everybody_and_says_that_something_may_be_lost()
+    public async Task A_majority_that_lost_power_waits_for_every_member_and_reports_a_possible_loss()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
@@ -91,7 +91,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task An_operator_can_have_what_is_left_go_on()
+    public async Task An_operator_can_accept_the_loss_so_that_the_remaining_nodes_continue()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
@@ -111,7 +111,7 @@ public sealed class RecoveryTests
 
     /// <summary>Node 3 is gone, node 2 has lost power, and node 1 has lost nothing. The waiting node reports which member it waits for.</summary>
     [Fact]
-    public async Task A_node_that_waits_for_a_silent_member_says_for_which_and_what_to_do()
+    public async Task A_node_that_waits_for_a_silent_member_names_it_and_continues_when_the_loss_is_accepted()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
@@ -132,7 +132,7 @@ public sealed class RecoveryTests
 
     /// <summary>A single flipped bit is corrected locally. Entries lost to larger corruption come from the leader.</summary>
     [Fact]
-    public async Task A_damaged_log_is_put_right_or_given_back_by_the_leader_and_it_is_said()
+    public async Task A_corrupt_log_is_corrected_locally_or_restored_from_the_leader_and_this_is_reported()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await PutAsync(cluster);

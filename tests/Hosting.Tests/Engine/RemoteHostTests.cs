@@ -62,7 +62,7 @@ public sealed class RemoteHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_view_of_a_node_that_its_host_has_not_started_is_refused()
+    public async Task Opening_a_view_on_a_node_that_its_host_has_not_started_is_rejected()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(services => services.AddDEngine(options => options.Cluster = cluster.OptionsOf(1).Cluster));
@@ -85,14 +85,14 @@ public sealed class RemoteHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_connection_string_ends_the_start_and_is_named()
+    public async Task A_missing_connection_string_fails_the_startup_and_is_named()
     {
         using IHost host = Build(services => services.AddDEngineClient());
         Assert.Contains("ConnectionStrings:dengine", (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_start_waits_for_views_and_registrations_and_the_stop_ends_them()
+    public async Task Startup_waits_for_views_and_registrations_and_shutdown_ends_them()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(

@@ -10,7 +10,7 @@ public sealed class ResponseQueueTests
     private static readonly AsyncLocal<int> Identity = new();
 
     [Fact]
-    public async Task A_long_read_holds_up_no_other_answer()
+    public async Task A_long_read_does_not_delay_other_responses()
     {
         var queue = new ResponseQueue();
         var second = new TaskCompletionSource();
@@ -42,7 +42,7 @@ public sealed class ResponseQueueTests
     }
 
     [Fact]
-    public async Task An_answer_does_not_wait_for_the_capture_that_follows_its_command()
+    public async Task A_response_does_not_wait_for_the_capture_that_follows_its_command()
     {
         using var machine = new WaitingMachine();
         await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20) { StateMachines = { ["own"] = () => machine } };

@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class SlowStartTests
 {
     [Fact]
-    public async Task A_node_that_applies_its_log_answers_health_checks_with_its_progress_and_keeps_other_requests_for_later()
+    public async Task A_node_that_is_applying_its_log_reports_its_progress_to_health_checks_and_defers_other_requests()
     {
         await using var cluster = new EngineCluster(1);
         using var mayApply = new ManualResetEventSlim(initialState: true);

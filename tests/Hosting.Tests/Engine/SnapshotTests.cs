@@ -8,7 +8,7 @@ public sealed class SnapshotTests
     private const int Keys = 400;
 
     [Fact]
-    public async Task A_node_that_was_away_longer_than_the_log_reaches_gets_a_snapshot()
+    public async Task A_node_that_was_down_longer_than_the_log_reaches_gets_a_snapshot()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
         {

@@ -25,7 +25,7 @@ public sealed class StartingTests
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_a_mistake_and_a_directory_that_is_taken_an_error()
+    public async Task A_port_in_use_is_a_configuration_mistake_and_a_directory_in_use_is_an_IO_error()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         DEngineOptions samePort = cluster.OptionsOf(1);
@@ -45,7 +45,7 @@ public sealed class StartingTests
     }
 
     [Fact]
-    public async Task Nodes_of_two_clusters_refuse_each_other_and_say_why()
+    public async Task Nodes_of_two_clusters_reject_each_other_and_log_the_reason()
     {
         await using var cluster = new EngineCluster(3);
         await cluster.StartNodeAsync(2, options => options.Cluster.ClusterId = "green");
@@ -76,7 +76,7 @@ public sealed class StartingTests
     }
 
     [Fact]
-    public async Task A_connection_that_says_nothing_is_closed_after_its_time()
+    public async Task A_connection_that_sends_nothing_is_closed_after_the_hello_timeout()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var port = new TcpPort(listener, NoServices(), new TransportOptions { HelloTimeout = TimeSpan.FromMilliseconds(100) });

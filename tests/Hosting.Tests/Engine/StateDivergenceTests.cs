@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class StateDivergenceTests
 {
     [Fact]
-    public async Task Of_three_nodes_the_one_whose_state_went_wrong_stops_and_the_others_serve_on()
+    public async Task Of_three_nodes_the_one_whose_state_diverged_stops_and_the_others_keep_serving()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await cluster.Any.Client.PutAsync("k", "1");
@@ -26,7 +26,7 @@ public sealed class StateDivergenceTests
     }
 
     [Fact]
-    public async Task Of_two_nodes_that_differ_neither_serves_and_both_say_so()
+    public async Task Of_two_nodes_that_differ_neither_serves_and_both_report_the_divergence()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await cluster.Any.Client.PutAsync("k", "1");
@@ -52,7 +52,7 @@ public sealed class StateDivergenceTests
     }
 
     [Fact]
-    public async Task Nodes_that_agree_say_up_to_where()
+    public async Task Nodes_that_agree_report_the_index_up_to_which_their_digests_match()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         for (int i = 0; i < 10; i++) await cluster.Any.Client.PutAsync($"k{i}", "1");

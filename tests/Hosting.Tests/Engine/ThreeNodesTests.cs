@@ -3,7 +3,7 @@ namespace DEngine.Hosting.Tests.Engine;
 public sealed class ThreeNodesTests
 {
     [Fact]
-    public async Task What_was_acknowledged_survives_a_stopped_leader_and_a_restart_of_all()
+    public async Task Acknowledged_writes_survive_a_stopped_leader_and_a_restart_of_all_nodes()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => cluster.Any.Client.PutAsync($"a{i:00}", "1").AsTask()));

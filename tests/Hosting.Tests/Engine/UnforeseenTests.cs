@@ -73,7 +73,7 @@ public sealed class UnforeseenTests
     }
 
     [Fact]
-    public async Task A_client_that_has_failed_answers_whoever_waits_and_takes_nothing_more()
+    public async Task A_client_that_has_failed_completes_its_pending_calls_and_accepts_no_more()
     {
         using var silent = new Socket(SocketType.Stream, ProtocolType.Tcp);
         silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));

@@ -42,7 +42,7 @@ public sealed class SamplingTests : IDisposable
     }
 
     [Fact]
-    public void Keys_with_a_small_share_are_named_beside_a_busy_prefix_under_the_same_parent()
+    public void Keys_with_a_small_share_are_named_in_addition_to_a_busy_prefix_under_the_same_parent()
     {
         for (int i = 0; i < 400; i++) Record("10.0.0.1", $"/registry/configmaps/default/{i}");
         for (int i = 0; i < 20; i++) Record("10.0.0.1", i % 2 == 0 ? "/registry/secrets" : "/registry/pods");

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Machines;
 public sealed class CaptureTests
 {
     [Fact]
-    public async Task A_backup_that_is_cancelled_while_the_loop_captures_lets_go_of_the_capture()
+    public async Task A_backup_that_is_cancelled_while_the_loop_captures_disposes_of_the_capture()
     {
         using var caller = new CancellationTokenSource();
         using var machine = new CancellingMachine(caller);

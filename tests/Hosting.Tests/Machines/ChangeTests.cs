@@ -17,7 +17,7 @@ public sealed class ChangeTests
     [InlineData(1, 100_000)]
     [InlineData(2, 100_000)]
     [InlineData(0, 100_000)]
-    public async Task A_changed_default_halts_by_name_and_the_old_code_loses_nothing(int version, int snapshotEntries)
+    public async Task A_changed_default_halts_the_state_machine_with_the_members_name_and_the_old_code_loses_nothing(int version, int snapshotEntries)
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Shelf<Cheap>(Math.Min(version, 1)), snapshotEntries);
         await cluster.Any.StateMachine<Shelf<Cheap>>().ProposeAsync(new Cheap());
@@ -88,7 +88,7 @@ public sealed class ChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_hook_runs_once_on_every_replica_and_is_told_both_versions(bool hasSnapshots)
+    public async Task The_hook_runs_once_on_every_replica_and_receives_both_versions(bool hasSnapshots)
     {
         await using var cluster = new EngineCluster(3, options => options.Snapshot.Enable = hasSnapshots) { StateMachines = { [Name] = () => new Diary(2) } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
@@ -120,7 +120,7 @@ public sealed class ChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_hook_that_throws_halts_until_it_is_mended_or_skipped(bool isMended)
+    public async Task A_hook_that_throws_halts_the_state_machine_until_it_is_fixed_or_skipped(bool isMended)
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Diary(1));
         await cluster.Any.StateMachine<Diary>().ProposeAsync("begun");
@@ -143,7 +143,7 @@ public sealed class ChangeTests
     }
 
     [Fact]
-    public async Task A_member_is_renamed_in_two_releases_as_the_manual_says()
+    public async Task A_member_can_be_renamed_in_two_releases_as_the_manual_describes()
     {
         await using EngineCluster cluster = await StartAsync(1, () => new FirstHall());
         await cluster.Any.StateMachine<FirstHall>().ProposeAsync(25);

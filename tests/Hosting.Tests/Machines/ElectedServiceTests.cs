@@ -30,7 +30,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stop_hands_over_when_the_service_has_ended_and_until_then_it_writes()
+    public async Task A_stop_hands_over_only_after_the_service_has_ended_and_the_service_can_write_until_then()
     {
         Billing first = await StartTwoAsync(EngineCluster.Patience);
         Task stopping = _hosts[0].StopAsync();
@@ -94,7 +94,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_client_the_start_fails_and_names_the_call()
+    public async Task Without_a_client_the_startup_fails_and_names_AddDEngineClient()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLeaderHostedService<Billing>();

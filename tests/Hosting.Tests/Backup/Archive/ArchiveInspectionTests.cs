@@ -12,7 +12,7 @@ public sealed class ArchiveInspectionTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public async Task Verify_names_every_damaged_short_and_missing_file_and_goes_on_from_the_next_full_backup()
+    public async Task Verify_names_every_corrupt_truncated_and_missing_file_and_continues_from_the_next_full_backup()
     {
         long last = await WriteTwoFullBackupsAsync();
         string[] fulls = _place.FilesOf("*.snap"), runs = _place.FilesOf("*.log");
@@ -44,7 +44,7 @@ public sealed class ArchiveInspectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_expire_during_a_verify_are_no_fault_but_one_that_is_lost_meanwhile_is()
+    public async Task Files_that_expire_during_a_verify_are_not_a_failure_but_a_file_that_is_lost_meanwhile_is()
     {
         await WriteTwoFullBackupsAsync();
         string[] fulls = _place.FilesOf("*.snap"), runs = _place.FilesOf("*.log");
@@ -57,7 +57,7 @@ public sealed class ArchiveInspectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_recorded_gap_is_reported_and_is_no_failure()
+    public async Task A_recorded_gap_is_reported_and_is_not_a_failure()
     {
         long lost, last;
         await using (EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
@@ -123,7 +123,7 @@ public sealed class ArchiveInspectionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_log_passes_a_full_backup_without_a_loss_or_a_repeat_and_a_reader_may_stop_early()
+    public async Task The_change_log_crosses_a_full_backup_without_a_loss_or_a_duplicate_and_a_reader_may_stop_early()
     {
         await WriteTwoFullBackupsAsync();
         Assert.Equal(["k0", "k1", "k2", "k3"], (await ReadAsync(filter: null)).Select(static change => change.KeyText));

@@ -24,7 +24,7 @@ public sealed class ArchiveKeyTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public async Task After_a_lost_key_the_new_key_restores_the_last_state_and_verify_names_the_old_files_and_goes_on()
+    public async Task After_a_lost_key_the_new_key_restores_the_last_state_and_verify_names_the_old_files_and_continues()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
         await WriteOneLifeAsync(cluster, FirstKey);
@@ -58,7 +58,7 @@ public sealed class ArchiveKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_without_the_key_writes_nothing_and_says_so_and_the_next_leader_archives_what_has_waited()
+    public async Task A_leader_without_the_key_writes_nothing_and_reports_it_and_the_next_leader_archives_the_backlog()
     {
         await using EngineCluster cluster = await StartEncryptingAsync();
         (EmbeddedEngine leader, EmbeddedEngine keyless) = await RestartFollowerAsync(cluster, keys: null);
@@ -79,7 +79,7 @@ public sealed class ArchiveKeyTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_follower_that_lacks_the_key_of_the_archive_refuses_to_take_a_full_backup(bool hasOtherKey)
+    public async Task A_follower_that_lacks_the_key_of_the_archive_rejects_a_request_for_a_full_backup(bool hasOtherKey)
     {
         await using EngineCluster cluster = await StartEncryptingAsync();
         (_, EmbeddedEngine follower) = await RestartFollowerAsync(cluster, hasOtherKey ? OtherKey : null);
@@ -105,7 +105,7 @@ public sealed class ArchiveKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_without_a_key_begins_no_clear_lineage_beside_the_encrypted_one()
+    public async Task A_node_without_a_key_starts_no_unencrypted_lineage_next_to_the_encrypted_one()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
         await WriteOneLifeAsync(cluster, FirstKey);
@@ -120,7 +120,7 @@ public sealed class ArchiveKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_clear_archive_counts_as_encrypted_from_its_first_encrypted_run_on()
+    public async Task An_unencrypted_archive_counts_as_encrypted_from_its_first_encrypted_run_on()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
         await WriteOneLifeAsync(cluster, keys: null);

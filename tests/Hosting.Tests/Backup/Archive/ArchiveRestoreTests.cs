@@ -38,7 +38,7 @@ public sealed class ArchiveRestoreTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Users_leases_and_state_machines_come_back_with_or_without_the_applications_code(bool hasCode)
+    public async Task Users_leases_and_state_machines_are_restored_with_or_without_the_applications_code(bool hasCode)
     {
         long lease, revision;
         await using (var before = new EngineCluster(1) { StateMachines = { ["sum"] = () => new Sum() } })
@@ -67,7 +67,7 @@ public sealed class ArchiveRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_time_gives_the_state_of_that_time_and_one_outside_the_archive_is_refused_with_the_nearest_point()
+    public async Task A_time_restores_the_state_of_that_time_and_one_outside_the_archive_is_rejected_with_the_nearest_point()
     {
         RestorableSpan first, second;
         await using (EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure))
@@ -87,7 +87,7 @@ public sealed class ArchiveRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_short_or_changed_file_is_named_and_gives_no_state()
+    public async Task A_missing_truncated_or_changed_file_fails_the_restore_and_is_named()
     {
         long last = 0;
         await using (EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure))
@@ -134,7 +134,7 @@ public sealed class ArchiveRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restored_cluster_begins_a_new_history_and_leaves_the_old_one_whole()
+    public async Task A_restored_cluster_begins_a_new_history_and_leaves_the_old_one_intact()
     {
         long kept, undone;
         await using (EngineCluster before = await EngineCluster.StartAsync(1, _place.Configure))

@@ -18,7 +18,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_raise_is_followed_by_a_full_backup_even_if_its_leader_could_not_write_one(bool restarts)
+    public async Task A_version_raise_is_followed_by_a_full_backup_even_if_its_leader_could_not_write_one(bool restarts)
     {
         await using var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new Counter(version: 1) } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
@@ -41,7 +41,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_that_meets_a_damaged_run_says_so_and_makes_the_last_state_restorable_again()
+    public async Task A_leader_that_finds_a_corrupt_run_logs_it_and_makes_the_last_state_restorable_again()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "first"));
@@ -56,7 +56,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task An_idle_cluster_with_a_service_writes_no_files_and_is_not_behind()
+    public async Task An_idle_cluster_with_a_service_writes_no_files_and_reports_no_backup_lag()
     {
         await using var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new Counter(version: 1) } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
@@ -112,7 +112,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task Any_node_takes_a_full_backup_when_it_is_asked_to_or_says_why_it_could_not()
+    public async Task Any_node_takes_a_full_backup_on_request_or_reports_why_it_could_not()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);
         foreach (EmbeddedEngine engine in cluster.Running)
@@ -129,7 +129,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_writes_on_although_another_leader_has_deleted_the_run_that_it_wrote_last()
+    public async Task A_node_keeps_archiving_although_another_leader_has_deleted_the_run_that_it_wrote_last()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupRevision > 0);
@@ -140,7 +140,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_that_cannot_list_the_archive_shows_for_how_long_and_names_the_way_out()
+    public async Task A_leader_that_cannot_list_the_archive_reports_for_how_long_and_names_the_remedy()
     {
         Directory.Delete(_place.Path);
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);

@@ -12,7 +12,7 @@ public sealed class ArchiveWritingTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public async Task Entries_wait_in_the_log_through_checkpoints_and_a_restart_while_the_archive_is_away()
+    public async Task Entries_wait_in_the_log_through_checkpoints_and_a_restart_while_the_archive_is_unreachable()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
         {
@@ -38,7 +38,7 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
-    public async Task Beyond_the_bound_the_log_is_dropped_and_the_archive_goes_on_behind_a_recorded_gap()
+    public async Task Beyond_the_bound_the_log_is_dropped_and_the_archive_continues_after_a_recorded_gap()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
         {
@@ -63,7 +63,7 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_that_is_not_mounted_is_not_made_on_the_nodes_own_disk()
+    public async Task An_archive_directory_that_is_not_mounted_is_not_created_on_the_nodes_own_disk()
     {
         Directory.Delete(_place.Path);
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
@@ -76,7 +76,7 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_vanish_under_a_running_leader_are_noticed_at_its_next_write()
+    public async Task Files_that_vanish_under_a_running_leader_are_detected_at_its_next_write()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         long first = await cluster.Any.Client.PutAsync("k", "first");
@@ -102,7 +102,7 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_put_back_to_an_older_image_begins_a_new_history()
+    public async Task A_node_that_is_reverted_to_a_stale_copy_of_its_directory_begins_a_new_history()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         string old = (await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "image"))).History;
@@ -119,7 +119,7 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
-    public async Task An_updated_cluster_writes_nothing_until_it_is_upgraded_and_says_so()
+    public async Task An_updated_cluster_archives_nothing_until_it_is_upgraded_and_logs_why()
     {
         await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third };
         long revision = await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "old");
@@ -139,7 +139,7 @@ public sealed class ArchiveWritingTests : IDisposable
     [InlineData("s3://key:secret@bucket/prefix", "AWS_ACCESS_KEY_ID")]
     [InlineData("gs://bucket/secret", "gs:/")]
     [InlineData("s3://bucket/secret", "DEngine.S3")]
-    public async Task A_place_that_cannot_be_used_is_refused_at_the_start_without_being_repeated(string location, string cause)
+    public async Task An_unusable_archive_location_is_rejected_at_startup_without_echoing_its_secrets(string location, string cause)
     {
         await using var cluster = new EngineCluster(1, options => options.Backup.To = location);
         ConfigurationException refusal = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));

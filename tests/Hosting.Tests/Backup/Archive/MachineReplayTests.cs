@@ -28,7 +28,7 @@ public sealed class MachineReplayTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public async Task The_first_other_reply_state_timer_or_event_is_named_with_its_command()
+    public async Task The_first_different_reply_state_timer_or_event_is_reported_with_its_command()
     {
         await WriteAsync(() => new Hall(), async engine =>
         {
@@ -72,7 +72,7 @@ public sealed class MachineReplayTests : IDisposable
     }
 
     [Fact]
-    public async Task A_mend_that_forgets_the_old_way_is_found_and_a_raised_version_replays_as_it_ran()
+    public async Task A_fix_that_drops_the_old_behavior_is_detected_and_a_raised_version_replays_as_it_ran()
     {
         await using (var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new FirstTill() } })
         {
@@ -144,7 +144,7 @@ public sealed class MachineReplayTests : IDisposable
     }
 
     [Fact]
-    public async Task A_large_state_is_saved_seldom_and_its_first_difference_is_found_all_the_same()
+    public async Task A_large_state_is_saved_rarely_and_its_first_difference_is_still_found()
     {
         const int Commands = 400;
         await WriteAsync(() => new Tape(), async engine =>

@@ -18,7 +18,7 @@ public sealed class AnswerTests
     private readonly ConcurrentQueue<int> _charged = new();
 
     [Fact]
-    public async Task An_answer_with_a_new_member_waits_for_the_raise_past_its_deadline_and_holds_up_no_other_call()
+    public async Task A_response_with_a_new_member_waits_for_the_version_raise_past_its_deadline_and_blocks_no_other_call()
     {
         await using var cluster = new EngineCluster(1);
         await using (EmbeddedEngine first = await StartAsync(cluster, new FirstShop(), calls: null)) await OrderAsync(first, 1);
@@ -38,7 +38,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public async Task An_answer_that_cannot_be_stored_waits_past_its_deadline_for_a_release_with_a_fixed_handler_and_a_longer_timeout()
+    public async Task A_response_that_cannot_be_stored_waits_past_its_deadline_for_a_release_with_a_fixed_handler_and_a_longer_timeout()
     {
         await using var cluster = new EngineCluster(1);
         var shop = new Shop(Never);
@@ -77,7 +77,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public async Task A_release_without_the_handler_lets_pending_calls_run_out()
+    public async Task A_release_without_the_handler_lets_pending_calls_time_out()
     {
         await using var cluster = new EngineCluster(1);
         await using (EmbeddedEngine first = await StartAsync(cluster, new Shop(Never), Cashier(_ => TooLong))) await OrderAsync(first, Unanswered);

@@ -20,7 +20,7 @@ public sealed class BoxOfficeTests : IDisposable
     public void Dispose() => _restored.Delete(recursive: true);
 
     [Fact]
-    public async Task Each_seat_is_paid_once_through_a_killed_leader_a_bank_that_is_away_and_a_restore()
+    public async Task Each_seat_is_paid_once_through_a_killed_leader_a_bank_outage_and_a_restore()
     {
         using var backup = new MemoryStream();
         await using (EmbeddedTestCluster cluster = await StartAsync(root: null))

@@ -20,7 +20,7 @@ public sealed class CallTests : IDisposable
     public void Dispose() => _loggers.Dispose();
 
     [Fact]
-    public async Task Calls_run_side_by_side_and_one_that_keeps_failing_is_reported_and_can_be_given_up()
+    public async Task Calls_run_concurrently_and_one_that_keeps_failing_is_reported_and_can_be_given_up()
     {
         (int running, var allRun) = (0, new TaskCompletionSource());
         await using EmbeddedTestCluster cluster = await StartAsync(3, async (charge, _, token) =>
@@ -48,7 +48,7 @@ public sealed class CallTests : IDisposable
     [Theory]
     [InlineData("hand-over")]
     [InlineData("restart")]
-    public async Task A_call_under_way_is_made_again_with_its_key_and_applied_once_after_a(string outage)
+    public async Task A_call_in_flight_is_retried_with_the_same_key_and_applied_once_after_an_outage(string outage)
     {
         var keys = new ConcurrentQueue<string>();
         await using EmbeddedTestCluster cluster = await StartAsync(3, async (_, attempt, token) =>
@@ -72,7 +72,7 @@ public sealed class CallTests : IDisposable
     }
 
     [Fact]
-    public async Task An_attempt_that_hangs_is_cancelled_and_made_again()
+    public async Task An_attempt_that_hangs_is_cancelled_and_retried()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1, async (_, attempt, token) =>
         {
@@ -86,7 +86,7 @@ public sealed class CallTests : IDisposable
     }
 
     [Fact]
-    public async Task A_call_is_given_up_at_its_deadline_and_its_late_answer_is_counted_and_logged()
+    public async Task A_call_is_given_up_at_its_deadline_and_its_late_response_is_counted_and_logged()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1, async (_, _, token) =>
         {

@@ -93,7 +93,7 @@ public sealed class DurableMachineTests
     }
 
     [Fact]
-    public async Task An_adoption_does_not_excuse_a_sync_that_fails_after_it()
+    public async Task A_sync_that_fails_after_an_adoption_still_halts_the_replica()
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(1);
         FileTally tally = cluster.Any.Tally();

@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Machines.Durable;
 public sealed class DurableRecoveryTests
 {
     [Fact]
-    public async Task A_backup_contains_the_whole_state()
+    public async Task A_backup_contains_the_complete_state()
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(1);
         using var backup = new MemoryStream();
@@ -96,7 +96,7 @@ public sealed class DurableRecoveryTests
     }
 
     [Fact]
-    public async Task Tools_without_the_applications_code_change_nothing_and_say_what_to_do()
+    public async Task Tools_without_the_applications_code_change_nothing_and_name_the_remedy()
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(1);
         await cluster.StopNodeAsync(1);

@@ -4,7 +4,7 @@ namespace DEngine.Hosting.Tests.Handlers;
 public sealed class DeliveryTests
 {
     [Fact]
-    public async Task After_a_crash_of_the_leader_no_mail_is_missing_and_a_repeat_has_the_same_key()
+    public async Task After_a_crash_of_the_leader_no_mail_is_missing_and_a_redelivery_has_the_same_key()
     {
         await using var cluster = new TheatreCluster { OnMail = mail => mail.Seat == 20 ? Task.Delay(Timeout.Infinite, mail.Token) : Task.CompletedTask };
         await cluster.StartAsync(3);
@@ -40,7 +40,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task After_a_restore_a_pending_event_keeps_its_key_and_a_new_event_repeats_none()
+    public async Task After_a_restore_a_pending_event_keeps_its_key_and_a_new_event_reuses_no_earlier_key()
     {
         await using var cluster = new TheatreCluster { OnMail = _ => throw new IOException("The mail server is down.") };
         await cluster.StartAsync(1);
@@ -62,7 +62,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task The_bound_refuses_callers_but_not_timers_and_clears_when_the_handler_goes_on()
+    public async Task The_bound_rejects_callers_but_not_timers_and_clears_when_the_handler_resumes()
     {
         await using var cluster = new TheatreCluster { BytesMax = 2000, OnMail = _ => throw new IOException("The mail server is down.") };
         await cluster.StartAsync(1);
@@ -79,7 +79,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task A_handler_that_answers_its_service_with_a_command_gets_past_the_bound()
+    public async Task A_handler_that_sends_a_command_back_to_its_service_is_not_blocked_by_the_bound()
     {
         await using var cluster = new TheatreCluster { BytesMax = 2000, OnMail = _ => throw new IOException("The bank is down.") };
         await cluster.StartAsync(1);

@@ -15,7 +15,7 @@ public sealed class HostedHandlerTests
     private volatile bool _isDown;
 
     [Fact]
-    public async Task Each_event_has_its_own_scope_and_a_handler_that_keeps_failing_degrades_health_and_holds_up_no_other()
+    public async Task Each_event_has_its_own_scope_and_a_handler_that_keeps_failing_degrades_health_and_blocks_no_other()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(cluster, 1, services => services.AddDEngineService<Theatre>("seats").AddEventHandler<Sold, Mailer>().AddEventHandler<Counted, Counter>());
@@ -69,7 +69,7 @@ public sealed class HostedHandlerTests
     }
 
     [Fact]
-    public async Task Handlers_that_could_never_run_are_refused()
+    public async Task Handlers_that_could_never_run_are_rejected()
     {
         var counter = new Counter(this);
         Assert.Throws<ArgumentException>(() => new StoredEventOptions().AddHandler(counter).AddHandler(counter));

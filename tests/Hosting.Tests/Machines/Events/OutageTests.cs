@@ -16,7 +16,7 @@ public sealed class OutageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Two_services_that_answer_each_other_work_off_an_outage_while_callers_keep_both_full(bool answersByProposal)
+    public async Task Two_services_that_send_commands_to_each_other_recover_from_an_outage_while_callers_keep_both_full(bool answersByProposal)
     {
         await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
@@ -56,7 +56,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task Timers_wait_behind_a_stuck_handler_can_be_cancelled_there_and_go_on_after_it()
+    public async Task Timers_wait_for_a_stuck_handler_can_be_cancelled_meanwhile_and_resume_afterwards()
     {
         await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
@@ -78,7 +78,7 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task Calls_that_emit_and_call_again_wait_behind_a_stuck_handler_and_go_on_after_it()
+    public async Task Calls_that_emit_and_call_again_wait_for_a_stuck_handler_and_resume_afterwards()
     {
         await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
