@@ -32,7 +32,7 @@ public sealed partial class PlainComparisonTests
         Assert.Equal(["DbUpdateConcurrencyException", "DbUpdateException", "ok", "SqliteException"], outcomes.Order(StringComparer.OrdinalIgnoreCase));
     }
 
-    /// <summary>EF Core counts temporary keys for the whole process.</summary>
+    /// <summary>EF Core counts temporary keys across the process.</summary>
     private static string Normalize(string outcome) => TemporaryKey().Replace(outcome, "temporary");
 
     private static List<string> Dump(SqliteConnection db) =>

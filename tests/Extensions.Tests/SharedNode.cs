@@ -1,6 +1,8 @@
 namespace DEngine.Extensions.Tests;
 
-/// <summary>One node that requires authentication. Its remote client may write only under "app/", so every test shows that such a role suffices.</summary>
+/// <summary>
+/// One node that requires authentication. Its remote client may write only under "app/", so every test shows that such a role suffices.
+/// </summary>
 [CollectionDefinition(nameof(SharedNode))]
 public sealed class SharedNode : IAsyncLifetime, ICollectionFixture<SharedNode>
 {

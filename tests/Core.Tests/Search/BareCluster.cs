@@ -253,7 +253,9 @@ internal sealed class BareCluster
         node.FinishSnapshotJob();
     }
 
-    /// <summary>Runs rounds in which the group's disks finish their work unless stalled, and then the messages within the group are delivered.</summary>
+    /// <summary>
+    /// Runs rounds in which the group's disks finish their work unless stalled, and then the messages within the group are delivered.
+    /// </summary>
     private void Exchange(Step step)
     {
         for (int round = 0; round <= step.Choice; round++)

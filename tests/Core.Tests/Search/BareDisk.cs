@@ -74,7 +74,9 @@ internal sealed class BareDisk(NodeIdentity identity)
         if (entries == batch.EntryCount) (Recovery, Committed) = (batch.Recovery ?? Recovery, Math.Max(Committed, batch.Committed));
     }
 
-    /// <summary>A memory-first log syncs votes and configurations immediately, so only the entries after the last configuration can be lost.</summary>
+    /// <summary>
+    /// A memory-first log syncs votes and configurations immediately, so only the entries after the last configuration can be lost.
+    /// </summary>
     public void LoseTail(int entries, LogPosition committed)
     {
         (HasLostData, Owed) = (true, Holds(committed) ? committed : Owed);

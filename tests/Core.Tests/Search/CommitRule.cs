@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Search;
 
 /// <summary>
-/// Checks the commit rule directly (paper §5.4.2 and §6). A leader advances its commit index only to an entry of its own term that is stored on a quorum of
-/// its current configuration. The quorum is counted on the disks, without engine code.
+/// Checks the commit rule directly (paper §5.4.2 and §6). A leader advances its commit index only to an entry of its own term that is stored on a
+/// quorum of its current configuration. The quorum is counted on the disks, without engine code.
 /// </summary>
 internal sealed class CommitRule
 {

@@ -23,7 +23,9 @@ internal static class DiskProperties
         if (!isKept) throw new PropertyException($"promise before the disk: {node.Raft} sends {message.GetType().Name} to {to}");
     }
 
-    /// <summary>Leader completeness, ahead of time: if all nodes crashed now, each node that could win an election would have every committed entry.</summary>
+    /// <summary>
+    /// Leader completeness, ahead of time: if all nodes crashed now, each node that could win an election would have every committed entry.
+    /// </summary>
     public static void CheckElectable(IReadOnlyList<BareNode> nodes, LogPosition committed)
     {
         foreach (BareNode candidate in nodes)
@@ -45,7 +47,9 @@ internal static class DiskProperties
         return IsMajority(Array.FindAll(all, member => member.IsVoter)) && (!members.IsJoint || IsMajority(Array.FindAll(all, member => member.WasVoter)));
     }
 
-    /// <summary>Checks that what a node considers durable is on its disk, and that a recovered node has regained the committed entries it lost.</summary>
+    /// <summary>
+    /// Checks that what a node considers durable is on its disk, and that a recovered node has regained the committed entries it lost.
+    /// </summary>
     public static void CheckOwnWord(BareNode node)
     {
         (RaftNode raft, BareDisk disk) = (node.Raft, node.Disk);
@@ -57,7 +61,10 @@ internal static class DiskProperties
         if (!raft.IsRecovering && !disk.Holds(disk.Owed)) throw new PropertyException($"recovery: {raft} counts again, and lacks {disk.Owed}");
     }
 
-    /// <summary>A leader counts a peer for no entry that the peer has not stored. A peer in a later term, or one that has lost data, may have dropped it since.</summary>
+    /// <summary>
+    /// A leader counts a peer for no entry that the peer has not stored. A peer in a later term, or one that has lost data, may have dropped it
+    /// since.
+    /// </summary>
     public static void CheckMatches(BareNode leader, IReadOnlyList<BareNode> nodes)
     {
         RaftNode raft = leader.Raft;

@@ -5,8 +5,9 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Tests.Search;
 
 /// <summary>
-/// The last phase of every run. All faults end, and the cluster must first converge without a new write, because a write would repair faults that leave an
-/// idle cluster stuck. Then it must keep its leader and term, both while it is idle and while it commits one more entry on every healthy member.
+/// The last phase of every run. All faults end, and the cluster must first converge without a new write, because a write would repair faults that
+/// leave an idle cluster stuck. Then it must keep its leader and term, both while it is idle and while it commits one more entry on every healthy
+/// member.
 /// </summary>
 internal static class Liveness
 {
@@ -50,8 +51,8 @@ internal static class Liveness
         $"{message}\n{string.Join('\n', cluster.Nodes.Select(node => $"{node.Raft}, recovery {node.Raft.Recovery}, members {node.Raft.Membership}"))}");
 
     /// <summary>
-    /// Forming a cluster needs every founder's original directory. And if a server has lost data, a witness may be the only voter with the newest entries,
-    /// whose contents it does not store.
+    /// Forming a cluster needs every founder's original directory. And if a server has lost data, a witness may be the only voter with the newest
+    /// entries, whose contents it does not store.
     /// </summary>
     private static bool MayNeedOperator(BareCluster cluster) =>
         cluster.Nodes.Any(node => node.Disk.HasLostData && (cluster.Properties.Committed.Index == 0 || !cluster.Plan.Witness.IsNone));
@@ -62,7 +63,9 @@ internal static class Liveness
         && cluster.Nodes.All(node => !IsHealthyMember(node, leader.Membership)
             || (node.Raft is { IsRecovering: false } raft && raft.Leader == leader.Id && raft.Term == leader.Term && raft.CommitIndex == leader.CommitIndex));
 
-    /// <summary>A wiped node is no longer the member that it was. If the log never named its directory, the leader may still remember the old one.</summary>
+    /// <summary>
+    /// A wiped node is no longer the member that it was. If the log never named its directory, the leader may still remember the old one.
+    /// </summary>
     private static bool IsHealthyMember(BareNode node, Membership membership) =>
         membership.Find(node.Raft.Id) is { } member && (member.Identity.IsNone ? !node.Disk.HasLostData : member.Identity == node.Disk.Identity);
 }

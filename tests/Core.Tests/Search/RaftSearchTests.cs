@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>A random search over bare <see cref="Core.Raft.RaftNode"/>s. <c>make search</c> sets its size; see docs/internals/contributing.md.</summary>
+/// <summary>
+/// A random search over bare <see cref="Core.Raft.RaftNode"/>s. <c>make search</c> sets its size; see docs/internals/contributing.md.
+/// </summary>
 public sealed class RaftSearchTests(ITestOutputHelper output)
 {
     private const int UsualRuns = 3_000;

@@ -3,7 +3,9 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>Checks the reads that a leader could serve at this instant, so that a stale read is found even if no step happens to ask for one.</summary>
+/// <summary>
+/// Checks the reads that a leader could serve at this instant, so that a stale read is found even if no step happens to ask for one.
+/// </summary>
 internal static class ReadProperties
 {
     public static void Check(BareCluster cluster)

@@ -30,8 +30,8 @@ public sealed class DigestTests
     }
 
     /// <summary>
-    /// Nodes of two versions that computed the digest differently would stop each other, and snapshots contain it. So changing this number changes both
-    /// the wire format and the snapshot format.
+    /// Nodes of two versions that computed the digest differently would stop each other, and snapshots contain it. So changing this number changes
+    /// both the wire format and the snapshot format.
     /// </summary>
     [Fact]
     public void The_digest_of_given_entries_is_the_same_in_every_version()

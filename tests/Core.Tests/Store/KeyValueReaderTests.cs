@@ -40,7 +40,9 @@ public sealed class KeyValueReaderTests
 
     private static int CommandsOfAllRuns() => Runs * 4;
 
-    /// <summary>Writes the two halves of a transfer, with keys added or deleted in between so that nodes split and merge. Only a complete run balances.</summary>
+    /// <summary>
+    /// Writes the two halves of a transfer, with keys added or deleted in between so that nodes split and merge. Only a complete run balances.
+    /// </summary>
     private void WriteRun(ref DeterministicRandom random, int run, ref int filler)
     {
         int from = (int)random.Next(Accounts), to = (from + 1 + (int)random.Next(Accounts - 1)) % Accounts;

@@ -132,7 +132,9 @@ public sealed class SlabTests
 
     private static byte[] ArrayOf(ReadOnlyMemory<byte> bytes) => MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> segment) ? segment.Array! : [];
 
-    /// <summary>The store is never idle here, so cleaning must keep up on its own. The last slab is excluded, since it is cleaned only when full.</summary>
+    /// <summary>
+    /// The store is never idle here, so cleaning must keep up on its own. The last slab is excluded, since it is cleaned only when full.
+    /// </summary>
     private static void CompactAndAssertBounds(StoreDriver store, int nodeSlots)
     {
         const int RowOverheadBytes = 24, PendingBytes = 8 << 10, SlabBytesLeast = 2 << 10;

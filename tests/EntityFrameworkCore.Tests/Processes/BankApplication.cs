@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.EntityFrameworkCore.Tests.Processes;
 
 /// <summary>
-/// A bank that this assembly runs as a program. It migrates at startup. If there is a file "next-release" next to the configuration, it has a second migration,
-/// and writes the new column.
+/// A bank that this assembly runs as a program. It migrates at startup. If there is a file "next-release" next to the configuration, it has a second
+/// migration, and writes the new column.
 /// </summary>
 internal static class BankApplication
 {
@@ -79,7 +79,9 @@ internal static class BankApplication
         }
     }
 
-    /// <summary>The callers occupy every thread of the pool, which cannot grow. They write enough for SQLite's write-ahead log to be truncated.</summary>
+    /// <summary>
+    /// The callers occupy every thread of the pool, which cannot grow. They write enough for SQLite's write-ahead log to be truncated.
+    /// </summary>
     private static async Task<object> SaveFromManyThreadsAsync(IServiceScopeFactory scopes)
     {
         const int Threads = 200;

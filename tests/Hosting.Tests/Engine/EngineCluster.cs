@@ -8,7 +8,9 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Engines of one cluster in this process, on real sockets and in a temporary directory. The leader stays unless a test asks for <see cref="Quick"/>.</summary>
+/// <summary>
+/// Engines of one cluster in this process, on real sockets and in a temporary directory. The leader stays unless a test asks for <see cref="Quick"/>.
+/// </summary>
 internal sealed class EngineCluster : IAsyncDisposable
 {
     /// <summary>The timeout for anything that happens on its own. It is generous, since tests share the machine.</summary>

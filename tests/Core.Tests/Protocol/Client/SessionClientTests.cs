@@ -313,7 +313,8 @@ public sealed class SessionClientTests
     }
 
     /// <summary>
-    /// A slow log responds after its client has timed out. If every new connection resent everything, retries alone would keep the log busy (seed 5694).
+    /// A slow log responds after its client has timed out. If every new connection resent everything, retries alone would keep the log busy (seed
+    /// 5694).
     /// </summary>
     [Theory]
     [InlineData(EntryKind.RegisterSession)]

@@ -42,7 +42,9 @@ public sealed class AllocationTests
         Assert.InRange(allocated, 0, (Rounds * _entries.Length * _payload.Length) + SlabBytes);
     }
 
-    /// <summary>Measures an action's allocations. The runtime occasionally allocates on this thread too, so this takes the minimum of several runs.</summary>
+    /// <summary>
+    /// Measures an action's allocations. The runtime occasionally allocates on this thread too, so this takes the minimum of several runs.
+    /// </summary>
     private static long Allocated(Action action)
     {
         for (int i = 0; i < 3; i++) action();

@@ -24,7 +24,9 @@ internal sealed class SessionModel(int sessionsMax, int window)
     /// <summary>The index of the last entry that used the session while it existed, or 0 if none did.</summary>
     internal long LastUseOf(ulong session) => _lastUses.GetValueOrDefault(session);
 
-    /// <summary>Returns the expected result of an attempt. The fresh reply is the state machine's, for the case that the attempt is applied.</summary>
+    /// <summary>
+    /// Returns the expected result of an attempt. The fresh reply is the state machine's, for the case that the attempt is applied.
+    /// </summary>
     internal (ApplyStatus Status, byte[] Reply) Send(ulong session, Attempt attempt, byte[] freshReply)
     {
         _index++;

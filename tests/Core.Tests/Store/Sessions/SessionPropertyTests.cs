@@ -62,7 +62,9 @@ public sealed class SessionPropertyTests
         }
     }
 
-    /// <summary>Models correct clients on a bad network. Each request is proposed one to four times, shuffled, with arbitrarily late acknowledgements.</summary>
+    /// <summary>
+    /// Models correct clients on a bad network. Each request is proposed one to four times, shuffled, with arbitrarily late acknowledgements.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -4,7 +4,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.KeyValue;
 
-/// <summary>Tests how full the tree nodes are, which no reply shows. Here a node has 2 to 8 slots, and two nodes merge if they total at most 6.</summary>
+/// <summary>
+/// Tests how full the tree nodes are, which no reply shows. Here a node has 2 to 8 slots, and two nodes merge if they total at most 6.
+/// </summary>
 public sealed class TreeShapeTests
 {
     private static readonly NodeFill Fill = new(8);

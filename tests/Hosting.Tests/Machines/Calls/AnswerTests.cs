@@ -107,7 +107,8 @@ public sealed class AnswerTests
     }
 
     /// <summary>
-    /// Makes the pending calls overdue once the log has rejected their responses. Giving up a later call shows that the leader has skipped the others.
+    /// Makes the pending calls overdue once the log has rejected their responses. Giving up a later call shows that the leader has skipped the
+    /// others.
     /// </summary>
     private static async Task PassDeadlinesAsync(EmbeddedEngine engine, Shop shop, string ended)
     {
