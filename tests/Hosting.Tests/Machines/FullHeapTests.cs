@@ -37,7 +37,7 @@ public sealed class FullHeapTests
 
     private static async Task FillAndShrinkAsync(int heapMiB, Change growth)
     {
-        // Of two voters both store each command, so the follower is never far behind.
+        // With two voters, both must store each command, so the follower is never far behind.
         await using var cluster = new EngineCluster(2) { StateMachines = { [Hoard.Name] = () => new Hoard() } };
         EmbeddedEngine leader = await cluster.StartNodeAsync(1);
         IReplicated<Hoard> hoard = leader.StateMachine<Hoard>();
@@ -88,8 +88,8 @@ public sealed class FullHeapTests
     }
 }
 
-/// <param name="Add">So many texts; less than 0: they are removed.</param>
-/// <param name="Length">Of each text.</param>
+/// <param name="Add">The number of strings to add, or to remove if negative.</param>
+/// <param name="Length">The length of each string.</param>
 /// <param name="Padding">Makes the command as long as what it adds.</param>
 internal sealed record Change(int Add, int Length = 0, string Padding = "");
 

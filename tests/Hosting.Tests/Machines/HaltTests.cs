@@ -7,7 +7,7 @@ using Jobs;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>A state machine's fault stays its own, and an operator can see it and get past it.</summary>
+/// <summary>A state machine's fault affects only that state machine, and an operator can see it and recover from it.</summary>
 public sealed class HaltTests
 {
     [Fact]
@@ -22,7 +22,7 @@ public sealed class HaltTests
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(cluster.Any));
         await cluster.UntilLoggedAsync($"dengine machine skip notes {index}");
 
-        // The store, the other state machine, snapshots and backups go on, and the halt outlasts them.
+        // The store, the other state machine, snapshots and backups keep working, and the halt persists through them.
         await cluster.Any.StateMachine<JobQueue>().ProposeAsync(new Enqueue("a"));
         for (int i = 0; i < 40; i++) await cluster.Any.Client.PutAsync("key", $"{i}");
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.SnapshotIndex > index));
@@ -100,7 +100,7 @@ public sealed class HaltTests
         await EngineCluster.UntilAsync(() => cluster.Any.Metrics.FirstIndex > 40);
         Assert.Contains("Extra", (await cluster.Any.GetStateMachinesAsync()).Single(machine => machine.Name == "notes").Problem, StringComparison.Ordinal);
 
-        // A backup has its commands, so code that can save the state loses nothing.
+        // The backup contains the halted state machine's commands, so code that can save the state loses nothing.
         using var backup = new MemoryStream();
         await cluster.Any.WriteSnapshotAsync(backup);
         await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsMended = true } } };

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Hosting.Tests.Handlers;
 
-/// <summary>With <c>handlers.hold</c> an application does nothing by itself, says so, and loses none of that work.</summary>
+/// <summary>With <c>handlers.hold</c> an application runs no background work, reports the hold, and loses none of that work.</summary>
 public sealed class HeldHandlersTests
 {
     private const string Name = "shop";
@@ -24,7 +24,7 @@ public sealed class HeldHandlersTests
             EmbeddedEngine engine = held.Services.GetRequiredService<EmbeddedEngine>();
             await engine.Service(Name).SendAsync(new Order());
 
-            // Each command is an occasion for the leader to fire the timer, and to give the call up.
+            // Each command is a chance for the leader to fire the timer and to give up on the call.
             await EngineCluster.UntilAsync(async () => (await engine.GetStateMachineAsync(Name)).Timers is [{ TimeLeft.Ticks: < 0 }]);
             for (int occasion = 0; occasion < 3; occasion++) await engine.Service(Name).SendAsync(new Nothing());
             Assert.Equal("", await engine.Service(Name).QueryAsync(new Notes()));

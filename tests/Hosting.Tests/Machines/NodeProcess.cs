@@ -12,9 +12,9 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly Task<string> _errors;
     private int? _ownExitCode;
 
-    /// <param name="cluster">Has the other nodes.</param>
+    /// <param name="cluster">The cluster that runs the other nodes.</param>
     /// <param name="heapMiB">The limit of the heap.</param>
-    /// <param name="takenMiB">What the application keeps on the heap for itself.</param>
+    /// <param name="takenMiB">The heap memory that the application holds for its own use.</param>
     public NodeProcess(EngineCluster cluster, int heapMiB, int takenMiB = 0)
     {
         ClusterOptions options = cluster.OptionsOf(cluster.Engines.Length).Cluster;
@@ -30,7 +30,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         NodeWatch.Add("process", () => _errors.IsCompleted ? _errors.Result : "", () => _ownExitCode is { } code ? $"The node's process has ended with code {code}." : null);
     }
 
-    /// <summary>The process itself. It ends with its standard input, so it never outlives the test.</summary>
+    /// <summary>The entry point of the process. It exits when its standard input closes, so it never outlives the test.</summary>
     public static async Task RunAsync(string[] args)
     {
         if (args is not [string takenMiB, string data, string logs, .. string[] members]) return;

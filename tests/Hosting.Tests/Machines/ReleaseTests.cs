@@ -24,7 +24,7 @@ public sealed class ReleaseTests
         });
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
 
-        // The canary leads. Its new command is refused, and its mend does not apply yet.
+        // The canary leads. Its new command is rejected, and its fix does not apply yet.
         EmbeddedEngine canary = await InstallAsync(cluster, 3, () => new Till());
         await canary.TransferLeadershipAsync(3);
         var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await canary.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
@@ -37,7 +37,7 @@ public sealed class ReleaseTests
         EmbeddedEngine back = await InstallAsync(cluster, 3, () => new FirstTill());
         Assert.Equal(3, await back.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "lost")));
 
-        // A rollback is possible until the version is raised, so until then the new command is refused.
+        // A rollback is possible until the version is raised, so until then the new command is rejected.
         for (int node = 1; node <= 3; node++) await InstallAsync(cluster, node, () => new Till());
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().Members.All(member => member.Version == 2));
@@ -50,7 +50,7 @@ public sealed class ReleaseTests
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal(new Books(103, 500), await ReadAsync(engine));
         Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
 
-        // Too late to go back: that replica halts, and the others go on.
+        // It is too late to roll back, so that replica halts and the others continue.
         await cluster.StopNodeAsync(3);
         cluster.StateMachines["till"] = () => new FirstTill();
         EmbeddedEngine late = await cluster.StartNodeAsync(3);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>An orchestrator replaces one node after the other, and goes on when the last one is ready.</summary>
+/// <summary>An orchestrator replaces the nodes one at a time, and continues when the replaced node is ready.</summary>
 public sealed class RolloutTests
 {
     [Fact]
@@ -33,7 +33,7 @@ public sealed class RolloutTests
         EmbeddedEngine broken = await InstallAsync(cluster, 3, () => new BrokenTill());
         await NeverReadyAsync(broken, "has halted");
 
-        // A peer's state lets the replica run again, and does not mend its code.
+        // A peer's state lets the replica run again, but does not fix its code.
         await cluster.UntilLoggedAsync("runs again on node 3");
         string reason = await NeverReadyAsync(broken, "copied another member's state");
         Assert.Contains("this node's log", reason, StringComparison.Ordinal);
@@ -136,8 +136,8 @@ public sealed class RolloutTests
         return await cluster.StartNodeAsync(node);
     }
 
-    /// <summary>Probes a node from its start until the cluster knows of its halt.</summary>
-    /// <returns>Why it is not ready.</returns>
+    /// <summary>Probes a node from its startup until the cluster knows of its halt.</summary>
+    /// <returns>The reason that the node is not ready.</returns>
     private static async Task<string> NeverReadyAsync(EmbeddedEngine engine, string cause)
     {
         string reason = "";

@@ -33,7 +33,7 @@ internal sealed record SetLimit(int Cents) : Command;
 
 internal sealed record Books(int Refunded, int Limit = 10_000);
 
-/// <summary>Has a new command, a new member of the state, and takes a refund without a reason.</summary>
+/// <summary>Adds a command and a state property, and accepts a refund without a reason.</summary>
 internal sealed class Till(int version = 2, bool keepsOldWay = true) : JsonStateMachine<Books, Command, int>(new(0), version)
 {
     protected override (Books, int) Apply(Books books, Command command, ApplyContext context) => command switch

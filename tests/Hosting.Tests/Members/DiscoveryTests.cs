@@ -21,7 +21,7 @@ public sealed class DiscoveryTests
         using var enough = new CancellationTokenSource();
         Task read = client.GetAsync("a", null, enough.Token).AsTask();
 
-        // A client that connects again has turned its last connection down.
+        // A client that reconnects has rejected its previous connection.
         await Waiting.UntilAsync(() => toOther.Pipes.Count >= 3 || read.IsCompleted);
         await enough.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);

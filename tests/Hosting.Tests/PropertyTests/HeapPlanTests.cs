@@ -78,7 +78,7 @@ public sealed class HeapPlanTests
                 account.EvictExcess();
                 clients.Open(random, untilRejected: order != Order.Interleaved || random.Next(2) == 0);
 
-                // Clients may fill their reserved shares right after an eviction, which the next round makes up for.
+                // Clients may fill their reserved shares right after an eviction, which the next round corrects.
                 account.EvictExcess();
                 account.Update(load);
 
@@ -131,7 +131,7 @@ public sealed class HeapPlanTests
         Assert.True(account.Add(HeapUse.Streams, 4608 * 16 * KiB) <= 0);
     }
 
-    /// <summary>The store may be above its limit, and may have grown since the other clients came.</summary>
+    /// <summary>The store may be above its limit, and may have grown since the other clients connected.</summary>
     [Theory]
     [InlineData(216)]
     [InlineData(260)]

@@ -91,7 +91,7 @@ public sealed class QuotaTests
         long lease = (await cluster.Any.ClientWith(token).GrantLeaseAsync(Hour)).Id;
         await SetAsync(cluster.Any, OfApp with { RequestsPerSecond = 1 });
 
-        // Each call gets a client of its own, as each request of HTTP does.
+        // Each call gets its own client, as each HTTP request does.
         Func<IKeyValueClient, Task>[] calls =
         [
             client => client.DeleteAsync("own/k").AsTask(), client => client.RenewLeaseAsync(lease).AsTask(),
@@ -158,7 +158,7 @@ public sealed class QuotaTests
 
     private static ImmutableSortedDictionary<string, int> LeasesByOwner(EmbeddedEngine engine) => engine.Parts.Store.Service.Store!.Newest.LeasesByOwner;
 
-    /// <summary>Makes all calls at once. Those that are not done must have been refused by a quota.</summary>
+    /// <summary>Makes all calls concurrently and counts the successes. Any call that fails must have been rejected by a quota.</summary>
     private static async Task<int> CountDoneAsync(int calls, Func<int, Task> call)
     {
         Exception?[] errors = await Task.WhenAll(Enumerable.Range(0, calls).Select(i => Record.ExceptionAsync(() => call(i))));

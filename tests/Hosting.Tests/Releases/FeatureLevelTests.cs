@@ -4,7 +4,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>Real nodes, some of which run as a program that knows only an older level.</summary>
+/// <summary>Real nodes, some of which act as a release that knows only an older feature level.</summary>
 public sealed class FeatureLevelTests
 {
     private const string Needed = "Install DEngine 0.8";
@@ -100,7 +100,7 @@ public sealed class FeatureLevelTests
         second.Position = 0;
         await EmbeddedEngine.RestoreSnapshotAsync(second, root, 1);
 
-        // The second voter never starts, so the old program forms no cluster.
+        // The second voter never starts, so the old release forms no cluster.
         Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, new FeatureLevel(0, Math.Min(minor, FeatureLevel.Fourth.Minor))));
         Assert.Equal(minor == 5, refusal?.Message.Contains("Install DEngine 0.5", StringComparison.Ordinal) ?? false);
         if (refusal is null) await cluster.StopNodeAsync(1);
@@ -122,7 +122,7 @@ public sealed class FeatureLevelTests
 
     private static async Task<string> LevelAsync(EmbeddedEngine engine) => (await engine.GetStatusAsync()).FeatureLevel;
 
-    /// <summary>Asks again while the leader changes, or has not heard a restarted member yet.</summary>
+    /// <summary>Retries while the leader is changing or has not yet heard from a restarted member.</summary>
     private static async Task<string?> UpgradeAsync(EngineCluster cluster)
     {
         string? level = null;

@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>Restores and starts the lone node of a golden set that has a service and an archive.</summary>
+/// <summary>Restores and starts the single node of a golden set that has a service and an archive.</summary>
 internal static class GoldenNode
 {
     public static async Task AssertSoundAsync(BackupArchive archive, RestorableSpan span)
@@ -34,7 +34,9 @@ internal static class GoldenNode
         return engine;
     }
 
-    /// <summary>Lets the updated node archive one more write, and stops the node. The release's span must then reach that write, and still be sound.</summary>
+    /// <summary>
+    /// Lets the updated node archive one more write, and stops the node. The release's span must then include that write and still pass verification.
+    /// </summary>
     public static async Task AssertArchiveGrowsAsync(EngineCluster cluster, BackupArchive archive, RestorableSpan released)
     {
         long last = await cluster.Any.Client.PutAsync("new", "value");

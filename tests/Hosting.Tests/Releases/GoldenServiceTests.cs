@@ -5,7 +5,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>The service that each release from 0.4.0 on has stored goes on where it was (tests/golden/README.md).</summary>
+/// <summary>The service that each release since 0.4.0 has stored resumes where it left off (tests/golden/README.md).</summary>
 public sealed class GoldenServiceTests
 {
     private readonly ConcurrentQueue<Exception> _fatal = NodeWatch.FatalErrors();

@@ -15,7 +15,7 @@ internal sealed class GoldenSet(string name) : IDisposable
 {
     private readonly GoldenArchive _archive = new(name);
 
-    /// <summary>Release and kind of the sets with a store, such as 0.2.0-wal.</summary>
+    /// <summary>The names of the sets with a store. A name is a release and a storage kind, such as 0.2.0-wal.</summary>
     public static IEnumerable<string> Names => GoldenArchive.NamesOf("wal", "faster", "paged");
 
     public static IEnumerable<string> ServiceNames => GoldenArchive.NamesOf("service");
@@ -26,7 +26,7 @@ internal sealed class GoldenSet(string name) : IDisposable
 
     public static bool IsPaged(string name) => name.EndsWith("-paged", StringComparison.Ordinal);
 
-    /// <summary>The log of that archive. A paged archive runs with pages, and any other with the state that is asked for.</summary>
+    /// <summary>Selects the archive's kind of log. A paged archive runs with the paged store, and any other with the requested store.</summary>
     public static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
     {
         // Nodes that start on stored data wait for an election timeout.
@@ -57,7 +57,9 @@ internal sealed class GoldenSet(string name) : IDisposable
         foreach (string snapshot in Directory.GetFiles(directory, "*.snap")) Readdress(snapshot, cluster);
     }
 
-    /// <summary>Asserts that the node's own state has the keys, values and revisions that the release served, and no other keys than these and the ignored.</summary>
+    /// <summary>
+    /// Asserts that the node's local state has exactly the keys, values and revisions that the release served, apart from the ignored keys.
+    /// </summary>
     public async Task AssertServedAsync(string set, EmbeddedEngine engine, params string[] ignored)
     {
         ScanPage page = await engine.Client.ScanAsync("", limit: 1000, consistency: ReadConsistency.Eventual);
@@ -69,8 +71,8 @@ internal sealed class GoldenSet(string name) : IDisposable
     public void Dispose() => _archive.Dispose();
 
     /// <summary>
-    /// Replaces the stored addresses of the members, whose ports may be anyone's by now. No log of a set names the members behind its snapshot, and no digest
-    /// covers them. Format 1 stores no addresses.
+    /// Replaces the members' stored addresses, whose ports may now belong to another process. No set's log lists the members after its snapshot,
+    /// and no digest covers them. Format 1 stores no addresses.
     /// </summary>
     private static void Readdress(string path, EngineCluster cluster)
     {

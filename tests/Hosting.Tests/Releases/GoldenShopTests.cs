@@ -9,7 +9,7 @@ using Shop = DEngine.Golden.Shop;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>The calls, timers, quotas and owners that each release from 0.5.0 on has stored go on where they were (tests/golden/README.md).</summary>
+/// <summary>The calls, timers, quotas and owners that each release since 0.5.0 has stored still work (tests/golden/README.md).</summary>
 public sealed class GoldenShopTests
 {
     private readonly ConcurrentQueue<Exception> _fatal = NodeWatch.FatalErrors();

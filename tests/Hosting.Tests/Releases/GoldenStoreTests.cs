@@ -4,7 +4,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>The history, leases and users that each release from 0.2.0 on has stored open whole (tests/golden/README.md).</summary>
+/// <summary>The history, leases and users that each release since 0.2.0 has stored are loaded completely (tests/golden/README.md).</summary>
 public sealed class GoldenStoreTests
 {
     public static TheoryData<string> Sets => [.. GoldenSet.Names.Where(name => !name.StartsWith("0.1.0", StringComparison.Ordinal))];
@@ -87,7 +87,7 @@ public sealed class GoldenStoreTests
         await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.GetAsync("all/counter").AsTask());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => deleted.GetAsync("all/counter").AsTask());
 
-        // The first is in the node's snapshot, the second in its log.
+        // The first user is in the node's snapshot, and the second is in its log.
         foreach (string user in (string[])["early", "late"])
         {
             await using DEngineClient client = Connect(cluster, user);

@@ -4,7 +4,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>The data that each release has stored opens whole (tests/golden/README.md).</summary>
+/// <summary>The data that each release has stored is loaded completely (tests/golden/README.md).</summary>
 public sealed class GoldenTests
 {
     private const string NewKey = "new";

@@ -2,12 +2,12 @@ using System.Text;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>History, leases, users and roles of a store, in the lines in which tests/golden/make.py records those of a release.</summary>
+/// <summary>Describes a store's history, leases, users and roles in the format that tests/golden/make.py records for a release.</summary>
 internal static class StoreDescription
 {
-    /// <param name="store">What is described.</param>
+    /// <param name="store">The store to describe.</param>
     /// <param name="first">The oldest revision that is described.</param>
-    /// <param name="last">The newest one, which has a change.</param>
+    /// <param name="last">The newest revision that is described. It must contain a change.</param>
     public static async IAsyncEnumerable<string> OfAsync(IKeyValueClient store, long first, long last)
     {
         yield return $"history {first} {last}";

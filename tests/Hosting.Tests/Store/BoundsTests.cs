@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>The settings of <c>[store]</c> hold, and operators see the store's size.</summary>
+/// <summary>The settings of <c>[store]</c> are enforced, and operators can see the store's size.</summary>
 public sealed class BoundsTests
 {
     [Fact]

@@ -76,7 +76,7 @@ public sealed class ContendedUpdateTests
         foreach (Task update in updates) await Assert.ThrowsAsync<NoLeaderException>(() => update);
     }
 
-    /// <summary>Each read first waits for what the test says of its key.</summary>
+    /// <summary>Each read first awaits the task that the test supplies for its key.</summary>
     private sealed class DelayedReads(IKeyValueClient inner, Func<string, Task> before) : IKeyValueClient
     {
         public async ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)

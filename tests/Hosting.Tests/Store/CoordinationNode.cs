@@ -21,7 +21,7 @@ public sealed class CoordinationNode : IAsyncLifetime
 
     public Task UntilQueuedAsync(string name, int count) => EngineCluster.UntilAsync(async () => (await QueueOfAsync(name)).Length == count);
 
-    /// <summary>Forgets all history up to now.</summary>
+    /// <summary>Compacts all history up to now.</summary>
     public async Task CompactAsync()
     {
         await Store.PutAsync("filler", "1");

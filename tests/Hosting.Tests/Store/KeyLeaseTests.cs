@@ -2,7 +2,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>The client's clock is the test's here. The store's is real, and no lease expires by it unless a test says so.</summary>
+/// <summary>The test controls the client's clock. The store's clock is real, and expires no lease unless a test intends it.</summary>
 public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<CoordinationNode>
 {
     private static readonly TimeSpan TimeToLive = Seconds(300);

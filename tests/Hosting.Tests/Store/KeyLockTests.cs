@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Store;
 
 public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<CoordinationNode>
 {
-    /// <summary>Longer than any test waits, so a key that goes has been deleted, and has not expired.</summary>
+    /// <summary>Longer than any test waits, so a key that disappears was deleted and did not expire.</summary>
     private static readonly TimeSpan TimeToLive = TimeSpan.FromHours(1);
 
     private readonly IKeyValueClient _store = node.Store;

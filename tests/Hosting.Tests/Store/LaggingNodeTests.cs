@@ -20,7 +20,7 @@ public sealed class LaggingNodeTests
         LoopStalls,
     }
 
-    /// <summary>Node 2 is a learner, and its leader goes on sending to it.</summary>
+    /// <summary>Node 2 is a learner, and its leader keeps sending to it.</summary>
     [Theory]
     [InlineData(Trouble.DiskHangs)]
     [InlineData(Trouble.DiskIsFull)]
@@ -91,7 +91,7 @@ public sealed class LaggingNodeTests
         Assert.False(probe.IsBehind);
     }
 
-    /// <summary>The looks are the pool's, on which thousands of watches may be queued. Two questions in three meet a passing refusal.</summary>
+    /// <summary>The checks run on the thread pool, where thousands of watches may be queued. Two probes in three get a transient rejection.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
@@ -120,7 +120,7 @@ public sealed class LaggingNodeTests
         for (int second = fromSecond; second <= toSecond; second++) probe.Check(second * Second);
     }
 
-    /// <summary>A client begins at any of its endpoints.</summary>
+    /// <summary>Retries, because a client may connect to any of its endpoints first.</summary>
     private static async Task<DEngineClient> ConnectToAsync(EngineCluster cluster, uint node)
     {
         while (true)

@@ -6,7 +6,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>Locks, waiters and observers are current or say so, whatever becomes of their watches.</summary>
+/// <summary>Locks, waiters and observers stay current or report that they cannot, whatever happens to their watches.</summary>
 public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixture<CoordinationNode>
 {
     /// <summary>Longer than any test waits, so no lease ends by itself.</summary>
@@ -54,7 +54,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
         bool isOverloaded = false;
         var client = new MeddlingClient(_store)
         {
-            // The client takes the lease for a short one, and the clock of its renewals stands still: so only the reads can run out of time.
+            // The client believes that the lease is short, and the clock of its renewals is stopped, so only the reads can time out.
             Grant = async (timeToLive, id, token) => await _store.GrantLeaseAsync(timeToLive, id, token) with { TimeToLive = TimeSpan.FromSeconds(5) },
             Commit = (transaction, consistency, token) => transaction.IsReadOnly && Volatile.Read(ref isOverloaded)
                 ? throw new OverloadedException("Too many reads are waiting.")

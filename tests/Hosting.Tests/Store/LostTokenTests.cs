@@ -4,7 +4,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>The threads that cancel tokens belong to the process, so no other test runs beside these.</summary>
+/// <summary>The threads that cancel tokens are shared by the process, so no other test runs in parallel with these.</summary>
 [Collection(nameof(LostTokenTests))]
 [CollectionDefinition(nameof(LostTokenTests), DisableParallelization = true)]
 public sealed class LostTokenTests

@@ -180,7 +180,7 @@ public sealed class MemoryBudgetTests
         await EngineCluster.UntilAsync(async () => (await follower.Client.GetAsync("old", ReadConsistency.Eventual))?.ValueText == "replaced");
         await EngineCluster.UntilAsync(async () =>
         {
-            // Seldom, for each collection holds up the tests beside this one.
+            // Collect rarely, because each collection pauses the tests that run in parallel.
             await Task.Delay(500);
             GC.Collect();
             return !value.IsAlive;
@@ -222,7 +222,7 @@ public sealed class MemoryBudgetTests
 
     private static Task<int> FillAsync(IKeyValueClient store) => FillAsync(key => store.PutAsync($"k{key}", Value).AsTask());
 
-    /// <returns>How many writes were taken.</returns>
+    /// <returns>The number of accepted writes.</returns>
     private static async Task<int> FillAsync(Func<int, Task> write)
     {
         int taken = 0;

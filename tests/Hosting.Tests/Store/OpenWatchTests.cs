@@ -2,7 +2,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>Watch, and then act.</summary>
+/// <summary>A caller can open a watch and then act, without missing the resulting events.</summary>
 public sealed class OpenWatchTests
 {
     [Fact]

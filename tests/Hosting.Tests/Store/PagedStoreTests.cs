@@ -60,7 +60,8 @@ public sealed class PagedStoreTests
         await done.CancelAsync();
         await reading;
 
-        // Up to 16 MiB of dead values are left alone. How much history there is depends on the writer's speed, so it goes first, and more than that after it.
+        // Up to 16 MiB of dead values are not cleaned. The amount of history depends on the writer's speed, so the history is compacted first,
+        // and then more than 16 MiB is deleted.
         for (int key = Keys; key < 400; key++) await store.PutAsync($"k{key}", ValueOf(key, round: 0));
         await store.CompactAsync(await store.PutAsync("last", "0"));
         await store.DeleteRangeAsync(KeyRange.All);
@@ -77,7 +78,7 @@ public sealed class PagedStoreTests
         await FillAsync(leader.Client, round: 0);
         string first = PagesOf(cluster, 1)[0], second = PagesOf(cluster, 2)[0];
 
-        // Every value of the first ten, and the eleventh.
+        // Corrupts the first ten values on one node, and the eleventh on the other.
         Garble(first, position: 0, bytes: 10 * ValueBytes);
         Garble(second, position: (10 * ValueBytes) + 1000, bytes: 7);
 
@@ -279,8 +280,8 @@ public sealed class PagedStoreTests
         await VerifyAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
     }
 
-    /// <summary>No system opens a directory as a file, and its error is not that the file is missing.</summary>
-    /// <returns>Puts the page back.</returns>
+    /// <summary>Replaces the page with a directory. No operating system opens one as a file, and the error differs from a missing file's.</summary>
+    /// <returns>An action that restores the page.</returns>
     private static Action MakeUnreadable(string page)
     {
         byte[] sound = File.ReadAllBytes(page);

@@ -5,7 +5,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>Update, view and registration, through what a cluster goes through.</summary>
+/// <summary>Updates, views and registrations across failovers, compactions and restores.</summary>
 public sealed class PatternTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

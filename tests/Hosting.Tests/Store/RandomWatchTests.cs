@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Store;
 
 public sealed class RandomWatchTests
 {
-    /// <summary>The last write gives every key this value. A reader that is not cancelled reads until it.</summary>
+    /// <summary>The last write gives every key this value. A reader that is not cancelled reads until it sees this value.</summary>
     private const string LastValue = "last";
 
     private static readonly string[] Keys = [.. from first in "abcd" from second in (string[])["", "a", "b", "ba", "c"] select first + second];

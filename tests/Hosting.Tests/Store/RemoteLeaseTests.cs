@@ -32,7 +32,7 @@ public sealed class RemoteLeaseTests
         await CoordinationNode.UntilCancelledAsync(lease.Lost);
     }
 
-    /// <summary>Node 2 loses power and node 3 is gone, while node 1 runs on with its callers.</summary>
+    /// <summary>Node 2 loses power and node 3 is gone, while node 1 keeps running with its callers.</summary>
     [Fact]
     public async Task A_lease_is_not_kept_beyond_an_accepted_loss_at_a_node_that_runs_on()
     {

@@ -51,7 +51,7 @@ public sealed class RemoteStoreTests
         Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
     }
 
-    /// <summary>Such a client would ask again at the same node for ever, while its view goes stale and its lock is taken.</summary>
+    /// <summary>A 0.3 client that lost a watch would retry at the same node forever, while its view goes stale and its lock is taken.</summary>
     [Fact]
     public async Task A_client_of_0_3_keeps_its_watches_when_they_run_out()
     {

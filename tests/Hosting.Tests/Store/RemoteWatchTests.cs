@@ -138,7 +138,7 @@ public sealed class RemoteWatchTests
         Assert.Equal(ErrorCodes.NotReady, await CodeOfAsync(NextEventsAsync(closed)));
     }
 
-    /// <summary>A client begins at any of its endpoints.</summary>
+    /// <summary>Retries, because a client may connect to any of its endpoints first.</summary>
     private static async Task<DEngineClient> ConnectToThirdAsync(EngineCluster cluster)
     {
         await cluster.Engines[2]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
@@ -158,7 +158,7 @@ public sealed class RemoteWatchTests
         return await begun!;
     }
 
-    /// <summary>A watch from now that has begun.</summary>
+    /// <summary>Opens a watch from the current revision, and waits until it has started.</summary>
     private static async Task<IAsyncEnumerator<WatchBatch>> BeginAsync(
         DEngineClient client, KeyRange keys, bool withPrevious = false, CancellationToken cancellationToken = default)
     {

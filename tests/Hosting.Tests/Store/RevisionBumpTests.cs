@@ -6,7 +6,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A restore with a bump: no revision falls, and no watcher goes on in silence.</summary>
+/// <summary>After a restore with a revision bump, no revision decreases and no watcher continues silently.</summary>
 public sealed class RevisionBumpTests
 {
     private const long Bump = 1_000_000_000_000;
@@ -150,7 +150,7 @@ public sealed class RevisionBumpTests
 
     private sealed class Sum() : JsonStateMachine<Tally, int, int>(new Tally(0))
     {
-        /// <summary>Runs out of memory on this command, which halts it.</summary>
+        /// <summary>The command on which the state machine runs out of memory, and so halts.</summary>
         public int? HaltsOn { get; init; }
 
         protected override (Tally, int) Apply(Tally tally, int command, ApplyContext context) =>

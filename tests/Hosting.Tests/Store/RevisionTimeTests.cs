@@ -72,7 +72,7 @@ public sealed class RevisionTimeTests
         Assert.Null(await engine.Client.GetTimeOfAsync(old));
     }
 
-    /// <summary>Waits until the cluster's date is beyond the first whole second after a revision, and gives that second.</summary>
+    /// <summary>Waits until the cluster's time is past the first second boundary after a revision, and returns that boundary.</summary>
     private static async Task<DateTimeOffset> NextSecondAsync(IKeyValueClient store, long revision)
     {
         var second = DateTimeOffset.FromUnixTimeSeconds((await store.GetTimeOfAsync(revision))!.Value.Latest.ToUnixTimeSeconds() + 1);

@@ -2,7 +2,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>The forms of calls that one types first. That this file compiles is half of its test.</summary>
+/// <summary>The call forms that a user tries first. Half of the test is that this file compiles.</summary>
 public sealed class ShortcutTests(CoordinationNode node) : IClassFixture<CoordinationNode>
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

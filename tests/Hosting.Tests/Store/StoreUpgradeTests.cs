@@ -15,7 +15,7 @@ public sealed class StoreUpgradeTests
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         IKeyValueClient store = engine.Client;
 
-        // The quota is of level 0.2 too: an old program beside this one would take the write.
+        // The quota also needs level 0.2, because a member with an older release would accept the write.
         await store.PutAsync("large", new string('x', 200));
         long last = (await store.DeleteAsync("large")).Revision;
         using var patience = new CancellationTokenSource(EngineCluster.Patience);

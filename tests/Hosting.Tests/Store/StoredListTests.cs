@@ -12,7 +12,7 @@ public sealed class StoredListTests
 {
     private static readonly StoreRequest All = StoreRequest.Of(new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]));
 
-    /// <summary>A follower may take over its leader's state while it sends a long answer.</summary>
+    /// <summary>A follower may install its leader's state while it sends a long response.</summary>
     [Fact]
     public async Task A_state_from_a_snapshot_does_not_pass_what_is_left_of_a_compacted_revision_for_the_whole()
     {

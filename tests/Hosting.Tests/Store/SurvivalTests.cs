@@ -82,14 +82,14 @@ public sealed class SurvivalTests
         return new Written(compacted, kept, lease.Id, await store.PutAsync("expiring", "x", TimeSpan.FromSeconds(1.5)));
     }
 
-    /// <summary>Writes until the node has an entry in its snapshot only.</summary>
+    /// <summary>Writes until the entry is only in the node's snapshot, and no longer in its log.</summary>
     private static Task DropLogAsync(EmbeddedEngine engine, long index) => EngineCluster.UntilAsync(async () =>
     {
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => engine.Client.PutAsync("filler", "x").AsTask()));
         return engine.Metrics.FirstIndex > index;
     });
 
-    /// <returns>The revision of its own last write.</returns>
+    /// <returns>The revision of this method's last write.</returns>
     private static async Task<long> AssertKeptAsync(EmbeddedEngine engine, Written written)
     {
         await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

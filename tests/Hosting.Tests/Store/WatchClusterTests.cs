@@ -107,7 +107,7 @@ public sealed class WatchClusterTests
         Assert.Contains("witness", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Node 2 loses power and node 3 is gone, while node 1 runs on with its watch.</summary>
+    /// <summary>Node 2 loses power and node 3 is gone, while node 1 keeps running with its watch.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public async Task An_accepted_loss_ends_a_watch_because_revisions_may_be_used_again()
@@ -133,7 +133,7 @@ public sealed class WatchClusterTests
         Assert.Equal(ErrorCodes.HistoryChanged, (await Assert.ThrowsAsync<InvalidRequestException>(() => next)).Code);
     }
 
-    /// <summary>The only voter keeps its lead whatever the timeouts are.</summary>
+    /// <summary>The only voter remains the leader whatever the timeouts are.</summary>
     private static void SecondIsLearner(DEngineOptions options)
     {
         EngineCluster.Quick(options);

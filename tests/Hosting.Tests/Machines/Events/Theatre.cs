@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Handlers;
 
 internal sealed record Buy(int Seat) : ICommand<int>;
 
-/// <summary>Sells a seat by a timer. The seat <see cref="Theatre.Cursed"/> halts the state machine.</summary>
+/// <summary>Schedules a timer that sells a seat. The seat <see cref="Theatre.Cursed"/> halts the state machine.</summary>
 internal sealed record BuyLater(int Seat, int DelayMs) : ICommand<bool>;
 
 internal sealed record Sell(int Seat);
@@ -18,7 +18,7 @@ internal sealed record Counted(int Sales) : IEvent;
 
 internal sealed record Stage(ImmutableList<int> Sales);
 
-/// <summary>Each sale emits two types of event, so a handler has to pass over the other.</summary>
+/// <summary>Each sale emits two types of event, so a handler of one type has to skip the other.</summary>
 internal sealed class Theatre : ReplicatedService<Stage>
 {
     public const int Cursed = -1;

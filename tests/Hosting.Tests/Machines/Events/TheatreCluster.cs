@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Handlers;
 /// <summary>One call of the mailer.</summary>
 internal sealed record Mail(int Seat, EventContext Context, CancellationToken Token);
 
-/// <summary>Nodes that run a <see cref="Theatre"/>, and a mailer that notes each call. The leader may change at any moment.</summary>
+/// <summary>Nodes that run a <see cref="Theatre"/>, and a mailer that records each call. The leader may change at any moment.</summary>
 internal sealed class TheatreCluster : IAsyncDisposable
 {
     public const string Name = "seats";
@@ -22,7 +22,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
 
     public RecordingLoggers Loggers { get; } = new();
 
-    /// <summary>What the mailer does after it has noted a call.</summary>
+    /// <summary>What the mailer does after it has recorded a call.</summary>
     public Func<Mail, Task> OnMail { get; set; } = _ => Task.CompletedTask;
 
     public long BytesMax { get; init; } = new StoredEventOptions().BytesMax;
@@ -84,7 +84,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
         return backup.ToArray();
     }
 
-    /// <summary>Puts a new cluster of one node in the place of this one.</summary>
+    /// <summary>Replaces this cluster with a single-node cluster that is restored from the backup.</summary>
     public async Task RestoreAsync(byte[] backup)
     {
         await Nodes.DisposeAsync();

@@ -10,7 +10,7 @@ using Jobs;
 
 namespace DEngine.Hosting.Tests.Machines.Own;
 
-/// <summary>A batch is one log entry, which is applied, rejected or skipped as a whole.</summary>
+/// <summary>A batch is one log entry, which is applied, rejected or skipped as a unit.</summary>
 public sealed class BatchTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Machines.Own;
 
-/// <summary>A stop or a cancellation returns although a state machine blocks, and names the call.</summary>
+/// <summary>A stop or a cancellation returns even if a state machine blocks, and names the blocked call.</summary>
 public sealed class BlockedCallTests
 {
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously), _released = new();

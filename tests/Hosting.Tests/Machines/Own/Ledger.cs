@@ -4,7 +4,10 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Hosting.Tests.Machines.Own;
 
-/// <summary>A list of records with the habits of other libraries. A command is the length of a new record, whose bytes follow from its place in the list.</summary>
+/// <summary>
+/// A list of records that can mimic the conventions of other libraries. A command is the length of a new record, whose bytes are derived
+/// from its position in the list.
+/// </summary>
 internal sealed class Ledger : IVersionedStateMachine
 {
     private ImmutableList<byte[]> _applied;
@@ -18,10 +21,10 @@ internal sealed class Ledger : IVersionedStateMachine
 
     public bool WritesOnePiece { get; init; }
 
-    /// <summary>Told the name of each call before it runs. It may block or throw.</summary>
+    /// <summary>Receives the name of each call before it runs. It may block or throw.</summary>
     public Action<string> OnCall { get; set; } = _ => { };
 
-    /// <summary>Of the records that are as they were made, up to the first that is not.</summary>
+    /// <summary>The number of intact records before the first corrupt one.</summary>
     public int SoundCount => _published.TakeWhile((record, number) => !record.AsSpan().ContainsAnyExcept((byte)number)).Count();
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)

@@ -24,7 +24,7 @@ internal static class LedgerCluster
 
     public static async Task<int> CountAsync(this EmbeddedEngine engine) => await engine.StateMachine<Ledger>().ReadAsync(Consistency.Linearizable, ledger => ledger.SoundCount);
 
-    /// <summary>Writes to the store until a node has a snapshot of all that it has applied so far.</summary>
+    /// <summary>Writes to the store until the node has a snapshot of everything that it has applied so far.</summary>
     public static async Task SaveAsync(this EmbeddedEngine engine)
     {
         long index = await engine.Client.PutAsync("key", "first");

@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Machines.Own;
 
-/// <summary>A slip in an own state machine loses no data in silence, and ends no node.</summary>
+/// <summary>A mistake in a custom state machine never loses data silently and never stops a node.</summary>
 public sealed class SlipTests
 {
     [Fact]
@@ -82,7 +82,7 @@ public sealed class SlipTests
         await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.Any.AddAsync(1));
         for (int i = 0; i < 2; i++) await cluster.Any.SaveAsync();
 
-        // The older snapshot is the first that the state is looked for in. A save that is still running may delete it.
+        // The node looks for the state in the older snapshot first. A save that is still running may delete that file.
         await EngineCluster.UntilAsync(() => Record.Exception(() =>
         {
             using var older = new FileStream(Directory.GetFiles(cluster.DirectoryOf(1), "*.snap").Order().SkipLast(1).First(), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);

@@ -3,12 +3,12 @@ using System.Collections.Immutable;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>The leader reads a command's JSON on the pool before it proposes the command.</summary>
+/// <summary>The leader parses a command's JSON on the thread pool before it proposes the command.</summary>
 public sealed class CommandCheckTests
 {
     private static readonly EngineServices Services = new() { StateMachines = { ["list"] = () => new Numbers() } };
 
-    /// <summary>By the label of a command, what its constructor does on the present thread.</summary>
+    /// <summary>Maps a command's label to the action that its constructor runs on the current thread.</summary>
     private static readonly ConcurrentDictionary<string, Action> OnParsed = new();
 
     private static bool IsOnLoop => Thread.CurrentThread.Name?.StartsWith("dengine-loop", StringComparison.Ordinal) == true;

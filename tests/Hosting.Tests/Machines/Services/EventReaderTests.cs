@@ -24,7 +24,7 @@ public sealed class EventReaderTests
         {
             if (i == Count / 2)
             {
-                // The connection breaks first, so requests that are under way lose their answers.
+                // The connection breaks first, so requests in flight lose their responses.
                 proxy.Dispose();
                 await cluster.StopNodeAsync(first);
             }

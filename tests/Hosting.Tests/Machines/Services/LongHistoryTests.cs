@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>A service whose records point to their predecessors, so that callers decide how deep its state and its answers are.</summary>
+/// <summary>A service whose records point to their predecessors, so that callers decide how deeply its state and its replies are nested.</summary>
 public sealed class LongHistoryTests
 {
     [Fact]

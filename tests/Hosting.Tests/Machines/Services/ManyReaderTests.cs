@@ -10,7 +10,7 @@ namespace DEngine.Hosting.Tests.Services;
 /// <summary>One client with many readers of one service, as in a web front end with one for each open page.</summary>
 public sealed class ManyReaderTests
 {
-    /// <summary>More than a connection has places for requests.</summary>
+    /// <summary>More than the number of concurrent requests that a connection allows.</summary>
     private const int Readers = 5000;
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ManyReaderTests
         await Task.WhenAll(halted);
     }
 
-    /// <summary>Counts the requests for events that are under way.</summary>
+    /// <summary>Counts the event requests that are in flight.</summary>
     private sealed class CountingChannel(IServiceClient service) : IServiceChannel
     {
         private readonly IServiceChannel _inner = ((ServiceClient)service).Channel;

@@ -3,7 +3,7 @@ using static DEngine.Hosting.Tests.Services.Shops;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>One follower runs the next release of an application, and the leader still runs the last.</summary>
+/// <summary>One follower runs the next release of an application, and the leader still runs the previous one.</summary>
 public sealed class RolloutRefusalTests
 {
     [Theory]

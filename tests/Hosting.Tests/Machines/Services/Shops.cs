@@ -15,7 +15,7 @@ internal static class Shops
         return cluster;
     }
 
-    /// <summary>A client that begins at one node, and learns of the others.</summary>
+    /// <summary>A client that first connects to one node, and discovers the others.</summary>
     public static DEngineClient ClientAt(this EngineCluster cluster, int node) =>
         new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(node)], RequestTimeout = EngineCluster.Patience, SilenceTimeout = EngineCluster.Patience });
 

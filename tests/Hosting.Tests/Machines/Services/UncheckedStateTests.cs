@@ -4,7 +4,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>A part of a state that no command is refused for.</summary>
+/// <summary>A computed property of a state is not checked when a command is applied, so it can fail later, in a snapshot.</summary>
 public sealed class UncheckedStateTests
 {
     [Fact]
