@@ -1,14 +1,15 @@
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// One walk down the tree of choices, and the way to the next: the last choice that has another branch takes it, and what follows begins anew.
+/// One path of a depth-first search through the tree of choices. For the next path, the last choice with an untried branch takes that
+/// branch, and the choices after it start from scratch.
 /// </summary>
 internal sealed class ChoicePath
 {
     private readonly List<(int Branches, int Taken)> _choices = [];
     private int _at;
 
-    /// <summary>Which branch is taken here, from 0 on.</summary>
+    /// <summary>Returns the zero-based branch to take at this choice.</summary>
     public int Choose(int branches)
     {
         if (branches == 1) return 0;
@@ -18,7 +19,7 @@ internal sealed class ChoicePath
         return taken;
     }
 
-    /// <summary>Turns to the next walk; false when there is none.</summary>
+    /// <summary>Advances to the next path. Returns false if there is none.</summary>
     public bool Next()
     {
         _at = 0;

@@ -19,7 +19,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>A node whose pass has a step wherever other threads can see something of it: the permit of reads, the published state, and what it sends.</summary>
+/// <summary>A node whose pass has a step at each effect that other threads can see: the read permit, the published state, and each send.</summary>
 internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver, IStateMachine, IPassPort, IKeyValueReader
 {
     private readonly KeyValueStore _store = new();
@@ -37,7 +37,7 @@ internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IRepl
 
     public Queue<(NodeId To, byte[] Frame)> Sent { get; } = new();
 
-    /// <summary>A frame is on its way.</summary>
+    /// <summary>Called after a frame is sent.</summary>
     public Action? OnSent { get; set; }
 
     public TimeSpan Now { get; set; } = TimeSpan.FromSeconds(1);
@@ -140,7 +140,7 @@ internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IRepl
         return bytes;
     }
 
-    /// <summary>Production's, with its two operations as steps.</summary>
+    /// <summary>The production permit, with its two operations as steps.</summary>
     private sealed class SteppedPermit : IPublishedPermit
     {
         private readonly PublishedPermit _permit = new();

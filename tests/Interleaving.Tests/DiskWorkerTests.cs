@@ -12,8 +12,8 @@ namespace DEngine.Interleaving.Tests;
 public sealed class DiskWorkerTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// The loop has two batches, as a node has its spares, and uses each again as soon as its ticket is back. The log must get every batch as it was
-    /// submitted, and all of them before the stop is over.
+    /// The loop has two batches, like a node's spare batches, and reuses each as soon as its ticket returns. The log must get every batch as it was
+    /// submitted, and all of them before the stop completes.
     /// </summary>
     [Fact]
     public void A_batch_is_written_as_it_was_submitted_and_before_it_is_used_again() => Interleavings.TryAll(output, "a loop with two batches and the disk", () =>

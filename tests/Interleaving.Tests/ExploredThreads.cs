@@ -4,7 +4,7 @@ using DEngine.Threads;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>Production's hand-overs under threads whose every order is tried: each operation that others can see is a step.</summary>
+/// <summary>Threading primitives for trying every interleaving of production code. Each operation that other threads can see is a step.</summary>
 internal readonly struct ExploredThreads : IThreads, ISteps
 {
     private static readonly ConditionalWeakTable<object, GateState> Gates = [];
@@ -12,7 +12,7 @@ internal readonly struct ExploredThreads : IThreads, ISteps
 
     public static void Step(string at = "") => ThreadSet.Step(at);
 
-    /// <summary>Waits as an await does, without a thread of the pool.</summary>
+    /// <summary>Waits as an await does, without using the thread pool.</summary>
     public static void Await(ValueTask task)
     {
         ThreadSet.Step("await", () => task.IsCompleted);
@@ -56,7 +56,7 @@ internal readonly struct ExploredThreads : IThreads, ISteps
         return call.Registration;
     }
 
-    /// <summary>As a registration's end does: it waits for a callback that has begun.</summary>
+    /// <summary>Waits for a callback that has already started, as disposing of a registration does.</summary>
     public static void Unregister(CancellationTokenRegistration registration)
     {
         if (registration == default || registration.Unregister()) return;

@@ -5,7 +5,7 @@ namespace DEngine.Interleaving.Tests;
 
 public sealed class FrameExchangeTests(ITestOutputHelper output)
 {
-    /// <summary>Each frame leaves once, whole and in order, though the loop goes on filling while the sender is at it.</summary>
+    /// <summary>Each frame is sent once, complete and in order, although the loop keeps appending while the sender runs.</summary>
     [Fact]
     public void What_was_flushed_is_sent_once_and_in_order() => Interleavings.TryAll(output, "a loop of two passes and a sender", () =>
     {
@@ -40,8 +40,8 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
     });
 
     /// <summary>
-    /// The receiver judges a frame by what its connection was greeted with. The node says something else of its directory between two frames; the sender greets
-    /// with what it finds, and greets again when another greeting is due.
+    /// The receiver validates a frame against the handshake of its connection. Between two frames the node changes what it reports about its
+    /// directory. The sender uses the current value in its handshake, and repeats the handshake when a new one is due.
     /// </summary>
     [Fact]
     public void No_frame_leaves_under_another_greeting_than_its_own() => Interleavings.TryAll(output, "a loop that changes its greeting and a sender", () =>

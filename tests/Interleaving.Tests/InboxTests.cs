@@ -9,7 +9,7 @@ public sealed class InboxTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
 
-    /// <summary>The loop waits without an end here: an arrival that does not wake it is an order in which all wait.</summary>
+    /// <summary>The loop's wait never times out here, so an arrival that does not wake it shows up as a deadlock.</summary>
     [Fact]
     public void An_arrival_wakes_the_loop_and_all_come_out_once_and_in_order() => Interleavings.TryAll(output, "two producers and the loop", () =>
     {
@@ -53,7 +53,9 @@ public sealed class InboxTests(ITestOutputHelper output)
         return new Trial([Peer, Loop], () => Assert.Equal(2, taken));
     });
 
-    /// <summary>What was accepted is answered, be it by the node or for a node that is gone; what was refused is answered by its sender.</summary>
+    /// <summary>
+    /// An accepted item gets a response from the node, or on behalf of a stopped node. The sender of a rejected item responds itself.
+    /// </summary>
     [Fact]
     public void Whatever_was_accepted_before_the_end_comes_out() => Interleavings.TryAll(output, "two producers and an end", () =>
     {

@@ -3,21 +3,21 @@ using Xunit.Abstractions;
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// Tries every order in which the steps of a few threads can follow one another. The threads run production's classes; one of them runs at a time, from one of
-/// its steps to the next (<see cref="ExploredThreads"/>). Each order is a walk down a tree whose branches are the threads that can go on; the walks are made
-/// from left to right until there is no other. A thread that waits does not go on by time alone, so a lost wake-up is an order in which all wait.
+/// Tries every interleaving of the steps of a few threads. The threads run production classes, one thread at a time, from one step to the next
+/// (<see cref="ExploredThreads"/>). Each interleaving is a path through a tree whose branches are the runnable threads, and the paths are
+/// searched depth first. A wait never times out, so a lost wake-up shows up as a deadlock.
 /// </summary>
 internal static class Interleavings
 {
-    /// <summary>A trial with more orders proves nothing in the time that a test has: it needs fewer steps, or fewer preemptions.</summary>
+    /// <summary>A trial with more interleavings cannot finish in the time that a test has. It needs fewer steps or fewer preemptions.</summary>
     private const long TriedMax = 100_000;
 
-    /// <summary>Tries all of them and says how many there were.</summary>
-    /// <param name="output">Gets the number.</param>
-    /// <param name="what">Of the trial, for people.</param>
-    /// <param name="begin">Makes what the threads share, anew for each order; the same each time.</param>
-    /// <param name="preemptionsMax">For long trials: only the orders in which at most so often a thread that could go on is stopped for another.</param>
-    /// <exception cref="InterleavingException">An order with a wrong outcome: it names the steps.</exception>
+    /// <summary>Tries all interleavings and returns their number.</summary>
+    /// <param name="output">Receives the number of interleavings.</param>
+    /// <param name="what">A description of the trial, for messages.</param>
+    /// <param name="begin">Creates the threads and their shared state for each interleaving. It must be deterministic.</param>
+    /// <param name="preemptionsMax">Limits a long trial to the interleavings with at most this many preemptions of a runnable thread.</param>
+    /// <exception cref="InterleavingException">An interleaving has a wrong outcome. The message lists its steps.</exception>
     public static long TryAll(ITestOutputHelper output, string what, Func<Trial> begin, int preemptionsMax = int.MaxValue)
     {
         var path = new ChoicePath();
@@ -42,14 +42,14 @@ internal static class Interleavings
         return tried;
     }
 
-    /// <summary>For a trial with a planted bug: some order must fail one of its assertions.</summary>
+    /// <summary>Asserts that some interleaving of a trial with a planted bug fails one of the trial's assertions.</summary>
     public static void AssertFound(Action explore) => Assert.IsAssignableFrom<Xunit.Sdk.XunitException>(Assert.Throws<InterleavingException>(explore).InnerException);
 }
 
-/// <summary>What is tried in each order.</summary>
+/// <summary>The code that runs in each interleaving.</summary>
 /// <param name="Threads">What each thread does.</param>
-/// <param name="Judge">Looks at the outcome when all have ended; throws if it is wrong.</param>
+/// <param name="Judge">Checks the outcome after all threads have ended, and throws if it is wrong.</param>
 internal sealed record Trial(Action[] Threads, Action Judge);
 
-/// <summary>An order of steps that leads to a wrong outcome.</summary>
+/// <summary>Reports an interleaving that leads to a wrong outcome.</summary>
 public sealed class InterleavingException(string message, Exception? inner = null) : Exception(message, inner);

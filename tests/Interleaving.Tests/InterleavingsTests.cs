@@ -2,10 +2,10 @@ using Xunit.Abstractions;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>The search itself: it tries all orders, each once, and finds what is wrong in only one of them.</summary>
+/// <summary>Tests the search itself. It tries each interleaving once, and finds a bug that occurs in only one of them.</summary>
 public sealed class InterleavingsTests(ITestOutputHelper output)
 {
-    /// <summary>Orders of 3 and 4 steps: 7 over 3.</summary>
+    /// <summary>Threads of 3 and 4 steps have 7 choose 3 interleavings.</summary>
     [Fact]
     public void Every_order_of_the_steps_is_tried_once()
     {

@@ -7,8 +7,8 @@ namespace DEngine.Interleaving.Tests;
 public sealed class PublishedReadTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// In the pass in which the leader learns that a write is committed, its frames tell the followers, and these may show it. From then on no thread at the
-    /// leader gets the state before by way of the lease (R7).
+    /// In the pass in which the leader learns that a write is committed, its frames notify the followers, which may then serve the write. From then
+    /// on, no thread at the leader gets the earlier state through a lease read (R7).
     /// </summary>
     [Fact]
     public void A_lease_read_is_never_older_than_what_the_leader_has_told_before() => Interleavings.TryAll(output, "a pass of the leader and a reader", () =>
@@ -39,7 +39,7 @@ public sealed class PublishedReadTests(ITestOutputHelper output)
         });
     });
 
-    /// <summary>What a thread has got of a published state is not written again, whatever the loop applies meanwhile; and no second look is older.</summary>
+    /// <summary>A published state that a thread holds never changes, whatever the loop applies meanwhile, and a later read is never older.</summary>
     [Fact]
     public void A_published_state_does_not_change_under_its_reader() => Interleavings.TryAll(output, "a loop that applies and a reader", () =>
     {

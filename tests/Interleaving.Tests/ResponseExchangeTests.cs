@@ -8,7 +8,7 @@ namespace DEngine.Interleaving.Tests;
 
 public sealed class ResponseExchangeTests(ITestOutputHelper output)
 {
-    /// <summary>The loop goes on adding answers while the ones before are being sent.</summary>
+    /// <summary>The loop keeps adding responses while earlier ones are being sent.</summary>
     [Fact]
     public void Each_answer_is_sent_once_and_whole() => Interleavings.TryAll(output, "the loop and who writes answers", () =>
     {
@@ -41,7 +41,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
         return new Trial([Loop, Writer], () => Assert.Equal(2, sent));
     });
 
-    /// <summary>One request at a time may be under way here: the next one is read when the answer to the last has been sent.</summary>
+    /// <summary>Only one request may be in flight here, so the next one is read when the response to the previous one has been sent.</summary>
     [Fact]
     public void A_request_is_read_when_there_is_room() => Interleavings.TryAll(output, "who reads requests and who writes answers", () =>
     {
@@ -70,7 +70,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
         return new Trial([Reader, Writer], () => Assert.True(answers.HasCapacity));
     });
 
-    /// <summary>The connection breaks while the one task waits for room, or the other for work: it ends.</summary>
+    /// <summary>The connection breaks while the reader waits for capacity, or the writer waits for work. The waiting task must end.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -4,8 +4,8 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// Writes a tree of two levels over slabs of three rows, and keeps beside it the revisions that its keys should have. A script has a run between two bars;
-/// <c>c</c> puts that key, and <c>-c</c> deletes it. Each run ends with a cleaning of the slabs and a publish.
+/// Writes a tree of two levels over slabs of three rows, and tracks the revisions that its keys should have. Bars separate the runs of a script.
+/// <c>c</c> puts that key, and <c>-c</c> deletes it. Each run ends by cleaning the slabs and publishing.
 /// </summary>
 internal sealed class ScriptedWriter
 {
@@ -27,16 +27,16 @@ internal sealed class ScriptedWriter
 
     public ValueFiles Files { get; } = new();
 
-    /// <summary>False: no value is ever retired, which spares a trial those steps.</summary>
+    /// <summary>If false, no value is ever retired, which saves a trial those steps.</summary>
     public bool DeletesValues { get; init; }
 
-    /// <summary>Takes the place of the tree's own way to put an address into a slot.</summary>
+    /// <summary>Replaces the tree's own method of storing an address in a slot.</summary>
     public Action<TreeSlot, TreeView, long>? Set { get; init; }
 
-    /// <summary>By applied index, of each state whose publishing has begun.</summary>
+    /// <summary>The expected revisions in each state whose publishing has begun, by applied index.</summary>
     public Dictionary<long, SortedDictionary<string, long>> States { get; } = [];
 
-    /// <summary>Of the last state whose publishing has ended.</summary>
+    /// <summary>The applied index of the last state whose publishing has ended.</summary>
     public long PublishedIndex { get; private set; }
 
     /// <summary>The revisions that a key has had since a state; 0 stands for a state without the key.</summary>

@@ -5,7 +5,7 @@ namespace DEngine.Interleaving.Tests;
 
 public sealed class SignalTests(ITestOutputHelper output)
 {
-    /// <summary>The waiting thread takes what is there and waits again, as every sender does; it ends when it has all.</summary>
+    /// <summary>The waiting thread takes what is available and waits again, as every sender does. It ends when it has taken every item.</summary>
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]

@@ -34,7 +34,7 @@ internal sealed class SmallCluster
         }
     }
 
-    /// <summary>A follower holds what the leader has proposed, and its word has just arrived there.</summary>
+    /// <summary>Replicates the leader's proposals to one follower, and delivers that follower's acknowledgment to the leader.</summary>
     public void Acknowledge()
     {
         ClusterNode follower = _nodes.First(node => node != Leader);

@@ -1,7 +1,7 @@
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>Threads of which one runs at a time. At each step the <see cref="ChoicePath"/> decides which one goes on.</summary>
-/// <param name="preemptionsMax">How often in one run a thread that could go on is stopped for another.</param>
+/// <summary>Threads of which one runs at a time. At each step the <see cref="ChoicePath"/> decides which one runs next.</summary>
+/// <param name="preemptionsMax">How many times in one run a runnable thread may be preempted.</param>
 internal sealed class ThreadSet(int preemptionsMax) : IDisposable
 {
     [ThreadStatic]
@@ -22,10 +22,10 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
     public string Steps => string.Join(", ", _steps.Select(step => $"{step.Thread} {step.At}"));
 
     /// <summary>
-    /// Runs them from their first steps to their ends, in the order that the path says. What comes before its first step touches nothing that others see,
-    /// so each thread is brought there beforehand.
+    /// Runs the threads from their first steps to their ends, in the order that the path selects. Code before a thread's first step touches no
+    /// shared state, so each thread is advanced to that step beforehand.
     /// </summary>
-    /// <exception cref="Exception">What one of them threw, or that all wait for ever.</exception>
+    /// <exception cref="Exception">A thread threw this exception, or the threads are deadlocked.</exception>
     public void Run(Action[] bodies, ChoicePath path)
     {
         while (_members.Count < bodies.Length) _members.Add(new Member(this, _members.Count + 1));
@@ -50,10 +50,10 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         if (_failure is not null) throw _failure;
     }
 
-    /// <summary>The thread that calls lets another go on, or goes on itself; and not before the condition holds.</summary>
+    /// <summary>A scheduling point, at which another thread may run. The caller continues only when the condition holds.</summary>
     public static void Step(string at, Func<bool>? until = null)
     {
-        // What is made before the threads begin, and judged when they have ended, has no steps.
+        // Setup before the threads start, and checks after they have ended, have no steps.
         if (_current is { } self) self.Set.Step(self, at, until);
         else if (until is not null && !until()) throw new InvalidOperationException($"{at} waits outside of any thread that is tried");
     }
@@ -94,7 +94,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         else Abandon(new InterleavingException("the threads that are left wait for ever"));
     }
 
-    /// <summary>The thread that is running comes first, so that most walks change threads seldom.</summary>
+    /// <summary>The running thread comes first, so that most paths switch threads rarely.</summary>
     private Member? Choose(Member? self)
     {
         _ready.Clear();
@@ -111,7 +111,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         return next;
     }
 
-    /// <summary>The order is wrong already: every thread that rests is thrown out of where it is.</summary>
+    /// <summary>Unwinds every paused thread with an exception, because the interleaving has already failed.</summary>
     private void Abandon(Exception failure)
     {
         _failure ??= failure;

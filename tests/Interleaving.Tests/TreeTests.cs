@@ -9,7 +9,7 @@ public sealed class TreeTests(ITestOutputHelper output)
 {
     private const int PreemptionsMax = 3;
 
-    /// <summary>Addresses in a leaf; leaves in their parent; both in one run; a split and a merge.</summary>
+    /// <summary>The scripts replace addresses in a leaf, leaves in their parent, and both in one run. The last causes a split and a merge.</summary>
     public static TheoryData<string> Scripts => ["c|c|c", "cc|-c|c", "c cc c|c", "ca cb cc|-c -ca -cb -cc"];
 
     [Theory]
@@ -20,7 +20,7 @@ public sealed class TreeTests(ITestOutputHelper output)
     [MemberData(nameof(Scripts))]
     public void A_get_that_holds_nothing_has_a_value_that_was_the_newest_during_the_call(string script) => TryGetting(script, Find);
 
-    /// <summary>The row of the key is cleaned away; it is moved; the rows of its neighbours in the leaf are cleaned away.</summary>
+    /// <summary>The scripts clean away the key's row, move that row, and clean away the rows of its neighbors in the leaf.</summary>
     [Theory]
     [InlineData("b c|c")]
     [InlineData("a b|c")]

@@ -2,7 +2,9 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>Stands for pages of one value each. It retires and deletes them by the real <see cref="OpenViews"/>, as the paged store does.</summary>
+/// <summary>
+/// Simulates pages of one value each. It retires and deletes them through the real <see cref="OpenViews"/>, as the paged store does.
+/// </summary>
 internal sealed class ValueFiles : IValueStore
 {
     private readonly List<(long Revision, long LastView)> _retired = [];

@@ -7,7 +7,9 @@ using Xunit.Abstractions;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>The loop, the walking task and readers. A reader waits until it has all its events, so a lost wake-up or event is an order in which all wait.</summary>
+/// <summary>
+/// Interleaves the loop, the dispatcher's task and readers. A reader waits for all its events, so a lost wake-up or event shows up as a deadlock.
+/// </summary>
 public sealed class WatchDispatcherTests(ITestOutputHelper output)
 {
     private const int PreemptionsMax = 3;
@@ -133,7 +135,7 @@ public sealed class WatchDispatcherTests(ITestOutputHelper output)
             }
         }
 
-        /// <summary>Reads until it has so many revisions, and then stops the node.</summary>
+        /// <summary>Reads until it has as many batches as expected, checks their revisions, and then stops the node.</summary>
         public void Read(OpenWatch watch, params long[] revisions)
         {
             var cursor = new WatchCursor(Request);
