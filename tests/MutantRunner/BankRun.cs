@@ -4,10 +4,10 @@ using DEngine.Mutants.Switching;
 
 namespace DEngine.Mutants;
 
-/// <summary>Runs mutants: in one program with a switch for each where that is possible, and the rest with a compilation of their own.</summary>
-/// <param name="root">Of the tree.</param>
-/// <param name="mutants">Those that no longer apply are reported as stale.</param>
-/// <param name="options">What one may cost.</param>
+/// <summary>Runs mutants. As many as possible share one binary with a switch for each, and the rest are compiled separately.</summary>
+/// <param name="root">The root of the source tree.</param>
+/// <param name="mutants">The mutants to run. Any that no longer applies is reported as stale.</param>
+/// <param name="options">The limits for each mutant.</param>
 internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
 {
     private readonly Outcome?[] _outcomes = new Outcome?[mutants.Length];
@@ -15,8 +15,8 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
 
     private Mutant[] Open => [.. mutants.Where((_, i) => _outcomes[i] is null)];
 
-    /// <param name="copyDirectory">Where the tree is copied and built; null: a temporary directory.</param>
-    /// <returns>In the order of the mutants.</returns>
+    /// <param name="copyDirectory">The directory in which the tree is copied and built, or null for a temporary directory.</param>
+    /// <returns>The outcomes, in the order of the mutants.</returns>
     /// <exception cref="MutantException">The unchanged tree does not compile, or fails a seed or a test.</exception>
     public Outcome[] Run(string? copyDirectory)
     {

@@ -1,6 +1,6 @@
 namespace DEngine.Mutants;
 
-/// <summary>A project of the working copy as the compiler was called for it: see Compiler.targets.</summary>
+/// <summary>A project of the working copy, with the arguments that its build passed to the compiler (see Compiler.targets).</summary>
 internal sealed class CompiledProject
 {
     private const string OutPrefix = "/out:";
@@ -19,35 +19,36 @@ internal sealed class CompiledProject
         ReferenceAssembly = Path.GetFullPath(Path.Combine(directory, reference.Replace("/refint/", "/ref/", StringComparison.Ordinal)));
     }
 
-    /// <summary>Where the compiler runs: relative paths of the arguments start here.</summary>
+    /// <summary>The compiler's working directory, against which relative paths in the arguments are resolved.</summary>
     public string Directory { get; }
 
-    /// <summary>Such as <c>DEngine.Core.dll</c>.</summary>
+    /// <summary>The assembly's file name, such as <c>DEngine.Core.dll</c>.</summary>
     public string FileName { get; }
 
     /// <summary>
-    /// What others are compiled against, of the unchanged tree. It changes when something that others can see does, internals for friends included.
+    /// The path of the unchanged tree's reference assembly, which other projects are compiled against. A reference assembly changes when anything
+    /// visible to those projects changes, including internals that are visible to friend assemblies.
     /// </summary>
     public string ReferenceAssembly { get; }
 
     public string[] Arguments { get; }
 
-    /// <returns>Null: the project has not been built.</returns>
+    /// <returns>Null if the project has not been built.</returns>
     public static CompiledProject? Load(string projectDirectory)
     {
         string file = Path.Combine(projectDirectory, "obj/Release/net10.0/compiler-arguments.rsp");
         return File.Exists(file) ? new CompiledProject(projectDirectory, File.ReadAllLines(file)) : null;
     }
 
-    /// <param name="path">Full.</param>
+    /// <param name="path">A full path.</param>
     public bool Compiles(string path) => Arguments.Any(argument => IsSource(argument) && FullPath(argument) == path);
 
     public bool RefersTo(CompiledProject other) => Arguments.Any(argument => IsReferenceTo(argument, other.ReferenceAssembly));
 
-    /// <summary>The arguments for a mutant.</summary>
-    /// <param name="output">Directory of the assembly; its reference assembly goes to <c>ref</c> below it.</param>
-    /// <param name="sources">Full paths of the files that are replaced, and of what replaces them.</param>
-    /// <param name="references">Reference assemblies that are replaced, in the same way.</param>
+    /// <summary>Returns the compiler arguments for a mutant.</summary>
+    /// <param name="output">The directory for the assembly. Its reference assembly goes to the subdirectory <c>ref</c>.</param>
+    /// <param name="sources">Maps the full path of each replaced source file to that of its replacement.</param>
+    /// <param name="references">Maps the full path of each replaced reference assembly to that of its replacement.</param>
     public IEnumerable<string> ArgumentsFor(string output, Dictionary<string, string> sources, Dictionary<string, string> references)
     {
         foreach (string argument in Arguments)
@@ -60,7 +61,7 @@ internal sealed class CompiledProject
         }
     }
 
-    /// <summary>Analyzers that only warn cost a second; generators of code stay.</summary>
+    /// <summary>Analyzers that only warn are omitted because they cost a second. Source generators are kept.</summary>
     private static bool IsLeftOut(string argument) =>
         argument == "/noconfig"
         || (argument.StartsWith(AnalyzerPrefix, StringComparison.Ordinal)

@@ -1,12 +1,12 @@
 namespace DEngine.Mutants;
 
-/// <summary>Whole lines of one file to be replaced by others.</summary>
-/// <param name="Path">From the root of the tree, with forward slashes.</param>
-/// <param name="Old">Found exactly once in the file, or the mutant no longer applies.</param>
-/// <param name="New">May be empty.</param>
+/// <summary>Replaces complete lines of one file with other lines.</summary>
+/// <param name="Path">The file's path relative to the root of the tree, with forward slashes.</param>
+/// <param name="Old">The lines to replace. They must occur exactly once in the file, or the mutant no longer applies.</param>
+/// <param name="New">The replacement, which may be empty.</param>
 internal sealed record Edit(string Path, string Old, string New)
 {
-    /// <exception cref="MutantException">The old text is not there, or more than once.</exception>
+    /// <exception cref="MutantException">The old text is missing, or occurs more than once.</exception>
     public string ApplyTo(string content)
     {
         int at = content.IndexOf(Old, StringComparison.Ordinal);

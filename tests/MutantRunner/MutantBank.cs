@@ -22,7 +22,7 @@ internal static class MutantBank
         return mutants;
     }
 
-    /// <summary>Why the mutant no longer applies to the tree, as far as the files show; null: it applies.</summary>
+    /// <summary>Returns why the mutant no longer applies to the tree, as far as the files show, or null if it applies.</summary>
     public static string? WhyStale(Mutant mutant, string root)
     {
         if (mutant.Test is { } test && !System.IO.Directory.Exists(Path.Combine(root, test.Project))) return $"there is no {test.Project}";
@@ -37,8 +37,8 @@ internal static class MutantBank
         }
     }
 
-    /// <summary>The files of a tree as a mutant leaves them.</summary>
-    /// <exception cref="MutantException">It does not apply.</exception>
+    /// <summary>Returns the mutated content of each file that the mutant changes.</summary>
+    /// <exception cref="MutantException">The mutant does not apply.</exception>
     public static Dictionary<string, string> Mutate(Mutant mutant, string root)
     {
         var files = new Dictionary<string, string>();

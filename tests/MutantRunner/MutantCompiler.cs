@@ -1,8 +1,8 @@
 namespace DEngine.Mutants;
 
 /// <summary>
-/// Compiles what a mutant changes, and nothing else: the project that has the changed file, then those that refer to it, if what they can see of it has
-/// changed as well (its reference assembly differs). No MSBuild: the compiler is called as the build of the unchanged tree has called it.
+/// Compiles only what a mutant changes: the project with the changed file and, if its reference assembly differs, the projects that refer to it.
+/// It bypasses MSBuild, and calls the compiler with the arguments that the build of the unchanged tree used.
 /// </summary>
 internal sealed class MutantCompiler
 {
@@ -13,7 +13,7 @@ internal sealed class MutantCompiler
     private readonly CompiledProject[] _projects;
 
     /// <param name="root">A copy of the tree in which everything needed has been built.</param>
-    /// <param name="projectDirectories">From the root.</param>
+    /// <param name="projectDirectories">The projects' directories, relative to the root.</param>
     public MutantCompiler(string root, IEnumerable<string> projectDirectories)
     {
         _root = root;
@@ -26,9 +26,9 @@ internal sealed class MutantCompiler
     }
 
     /// <param name="files">The new contents of files, by their paths from the root.</param>
-    /// <param name="directory">Empty; gets the mutated files and the assemblies.</param>
+    /// <param name="directory">An empty directory that receives the mutated files and the assemblies.</param>
     /// <param name="more">More arguments for the compiler.</param>
-    /// <returns>Paths of the assemblies; or why there are none: the compiler's first error.</returns>
+    /// <returns>The paths of the assemblies or, if there are none, the reason, such as the compiler's first error.</returns>
     public (IReadOnlyList<string> Assemblies, string Error) Compile(Dictionary<string, string> files, string directory, params string[] more)
     {
         Dictionary<string, string> sources = WriteSources(files, directory);
@@ -70,7 +70,7 @@ internal sealed class MutantCompiler
         return sources;
     }
 
-    /// <summary>Each project behind those that it refers to.</summary>
+    /// <summary>Sorts each project after those that it refers to.</summary>
     private static CompiledProject[] InOrder(List<CompiledProject> projects)
     {
         var ordered = new List<CompiledProject>();

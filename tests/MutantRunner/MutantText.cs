@@ -1,8 +1,9 @@
 namespace DEngine.Mutants;
 
 /// <summary>
-/// Reads a mutant: lines <c>key: value</c> (a line that begins with blanks carries the value on), then hunks. A hunk begins with <c>@@ path</c>; of its
-/// lines, <c>-</c> goes, <c>+</c> comes and a blank stays. There are no line numbers: the lines have to be in the file exactly once.
+/// Parses a mutant file, which has <c>key: value</c> lines and then hunks. An indented line continues the previous value. A hunk begins with
+/// <c>@@ path</c>. In it, <c>-</c> removes a line, <c>+</c> adds one and a space keeps one. There are no line numbers, so the original lines must
+/// occur exactly once in the file.
 /// </summary>
 internal static class MutantText
 {
@@ -11,7 +12,7 @@ internal static class MutantText
 
     /// <param name="fileName">Such as <c>E1a-vote-before-sync.mutant</c>.</param>
     /// <param name="text">The file's content.</param>
-    /// <exception cref="MutantException">It cannot be read.</exception>
+    /// <exception cref="MutantException">The file cannot be parsed.</exception>
     public static Mutant Parse(string fileName, string text)
     {
         string[] lines = text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');

@@ -80,7 +80,7 @@ internal static class MutantsCommand
         return [.. all.Where(selected.Contains)];
     }
 
-    /// <summary>The nearest directory above the program with a global.json.</summary>
+    /// <summary>Finds the nearest directory above the executable that has a global.json.</summary>
     private static string FindRoot()
     {
         for (DirectoryInfo? at = new(AppContext.BaseDirectory); at is not null; at = at.Parent)

@@ -1,8 +1,8 @@
 namespace DEngine.Mutants;
 
-/// <summary>What a sweep or a test made of a mutant.</summary>
+/// <summary>The result of running a sweep or a test with a mutant.</summary>
 /// <param name="IsFound">Whether a seed or the test failed.</param>
-/// <param name="Checker">What noticed: the first word of the reason, TEST, or what kept the sweep from its end.</param>
+/// <param name="Checker">What detected the mutant: the first word of the reason, or TEST. Otherwise, what kept the sweep from finishing.</param>
 /// <param name="Seed">The first seed that failed; 0 when none did.</param>
 /// <param name="Reason">The reason as printed, or what happened instead.</param>
 internal sealed record Outcome(bool IsFound, string Checker, long Seed, string Reason)
@@ -17,7 +17,7 @@ internal sealed record Outcome(bool IsFound, string Checker, long Seed, string R
 
     public static Outcome Stale(string reason) => new(false, NotRun, 0, reason);
 
-    /// <exception cref="MutantException">This outcome, which is of the unchanged tree, is a failure.</exception>
+    /// <exception cref="MutantException">This outcome, which comes from the unchanged tree, is a failure.</exception>
     public void RequirePass(string what)
     {
         if (IsStale || (!IsFound && Checker.Length == 0)) return;

@@ -1,18 +1,18 @@
 namespace DEngine.Mutants;
 
-/// <summary>Puts one mutant into a copy of the built simulator and sweeps seeds with it; or into a copy of built tests, and runs those that it names.</summary>
-/// <param name="copy">In which all that the mutants need has been built.</param>
-/// <param name="compiler">For that copy.</param>
+/// <summary>Injects one mutant into a copy of the built simulator and sweeps seeds, or into a copy of built tests and runs the named tests.</summary>
+/// <param name="copy">A working copy in which everything that the mutants need has been built.</param>
+/// <param name="compiler">The compiler for that copy.</param>
 /// <param name="options">What a mutant may cost.</param>
 internal sealed class SingleRun(WorkingCopy copy, MutantCompiler compiler, RunOptions options)
 {
     private const string Simulator = "dengine-sim.dll";
 
-    /// <summary>Runs tests without a mutant, since their failure would be put down to one.</summary>
+    /// <summary>Runs tests without a mutant, because an existing failure would otherwise be attributed to the mutant.</summary>
     public Outcome TestUnchanged(MutantTest test) => RunTest(copy.OutputOf(test.Project), test);
 
-    /// <param name="mutant">Its lines are in the tree.</param>
-    /// <exception cref="MutantException">The seed that it fails also fails without it.</exception>
+    /// <param name="mutant">A mutant whose original lines are in the tree.</param>
+    /// <exception cref="MutantException">The failing seed also fails without the mutant.</exception>
     public Outcome Run(Mutant mutant)
     {
         string directory = Path.Combine(copy.MutantsDirectory, mutant.Id);
@@ -29,7 +29,7 @@ internal sealed class SingleRun(WorkingCopy copy, MutantCompiler compiler, RunOp
             if (mutant.Test is { } test) return RunTest(program, test);
             Outcome outcome = Sweep(program, 1, options.Seeds);
 
-            // The machine may have ended the process.
+            // Retry, because the operating system may have killed the process.
             if (outcome is { Checker: "CRASH", Seed: 1 }) outcome = Sweep(program, 1, options.Seeds);
             if (!outcome.IsFound) return outcome;
             Sweep(unchanged, outcome.Seed, outcome.Seed).RequirePass($"seed {outcome.Seed}");

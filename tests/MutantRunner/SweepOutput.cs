@@ -6,7 +6,7 @@ namespace DEngine.Mutants;
 /// <summary>Reads what <c>dengine-sim sweep --stop-at-first</c> prints.</summary>
 internal static partial class SweepOutput
 {
-    /// <param name="exitCode">Null: stopped at the limit of time.</param>
+    /// <param name="exitCode">The exit code, or null if the process was killed at the time limit.</param>
     /// <param name="output">Everything printed.</param>
     public static Outcome Read(int? exitCode, string output)
     {
@@ -27,7 +27,7 @@ internal static partial class SweepOutput
         };
     }
 
-    /// <summary>The first word of the reason; of an invariant of the code itself, its number as well.</summary>
+    /// <summary>Returns the first word of the reason, followed by the invariant's number if an invariant in the code failed.</summary>
     public static string CheckerOf(string reason)
     {
         Match parts = Reason().Match(reason);

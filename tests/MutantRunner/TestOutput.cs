@@ -6,7 +6,7 @@ namespace DEngine.Mutants;
 /// <summary>Reads what <c>dotnet test</c> prints.</summary>
 internal static partial class TestOutput
 {
-    /// <param name="exitCode">Null: stopped at the limit of time.</param>
+    /// <param name="exitCode">The exit code, or null if the process was killed at the time limit.</param>
     /// <param name="output">Everything printed.</param>
     public static Outcome Read(int? exitCode, string output)
     {

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace DEngine.Mutants;
 
-/// <summary>Runs another program to its end, or to a limit of time.</summary>
+/// <summary>Runs another program until it exits or reaches a time limit.</summary>
 internal static class Tool
 {
-    /// <returns>Exit code, or null when it was stopped at the limit; and everything it has printed.</returns>
+    /// <returns>The exit code (null if the process was killed at the limit) and everything that it printed.</returns>
     public static (int? ExitCode, string Output) Run(string program, IEnumerable<string> arguments, string directory, TimeSpan limit)
     {
         var start = new ProcessStartInfo(program, arguments)
@@ -40,7 +40,7 @@ internal static class Tool
         return (null, output.ToString());
     }
 
-    /// <summary>A mutant may fill memory without end.</summary>
+    /// <summary>Limits the heap, because a mutant may allocate without bound.</summary>
     public static void LimitMemory(ProcessStartInfo start) => start.Environment["DOTNET_GCHeapHardLimit"] = "0x100000000";
 
     private sealed class OutputLines

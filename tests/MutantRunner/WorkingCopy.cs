@@ -13,7 +13,7 @@ internal sealed class WorkingCopy : IDisposable
     private readonly string[] _files;
 
     /// <param name="source">The root of the tree, a git work tree.</param>
-    /// <param name="directory">Where the copy is, kept for the next time; null: a temporary place, removed in the end.</param>
+    /// <param name="directory">The directory of the copy, which is kept for the next run. If null, a temporary one is used and then deleted.</param>
     public WorkingCopy(string source, string? directory)
     {
         Source = source;
@@ -26,7 +26,7 @@ internal sealed class WorkingCopy : IDisposable
         foreach (string path in _files) Copy(path);
     }
 
-    /// <summary>The tree itself.</summary>
+    /// <summary>The root of the original tree.</summary>
     public string Source { get; }
 
     public string Root { get; }
@@ -34,7 +34,7 @@ internal sealed class WorkingCopy : IDisposable
     /// <summary>Has a directory for each mutant that is being run.</summary>
     public string MutantsDirectory => Path.Combine(Root, "mutated");
 
-    /// <summary>From the root.</summary>
+    /// <summary>The projects' directories, relative to the root.</summary>
     public IEnumerable<string> ProjectDirectories =>
         _files.Where(path => path.EndsWith(".csproj", StringComparison.Ordinal)).Select(path => Path.GetDirectoryName(path)!);
 
@@ -42,7 +42,7 @@ internal sealed class WorkingCopy : IDisposable
 
     public string OutputOf(string project) => Path.Combine(Root, project, "bin/Release/net10.0");
 
-    /// <summary>Builds the projects as one solution, so that what they share is looked at once.</summary>
+    /// <summary>Builds the projects as one solution, so that shared dependencies are evaluated once.</summary>
     /// <exception cref="MutantException">One does not compile.</exception>
     public void Build(IEnumerable<string> projects)
     {
@@ -66,7 +66,9 @@ internal sealed class WorkingCopy : IDisposable
         if (!_isKept) Directory.Delete(Root, recursive: true);
     }
 
-    /// <summary>Files of an earlier copy that the tree no longer has would still be compiled. A directory that is no copy is left alone.</summary>
+    /// <summary>
+    /// Deletes source files that the tree no longer has, which would still be compiled. A directory that is not a copy is left alone.
+    /// </summary>
     private void RemoveLeftovers()
     {
         string mark = Path.Combine(Root, Mark);

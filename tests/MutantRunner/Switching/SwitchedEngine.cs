@@ -6,9 +6,9 @@ internal sealed class SwitchedEngine
     private readonly string[] _directories;
     private readonly List<SwitchedMutant> _switched;
 
-    /// <param name="copy">In which the simulator has been built.</param>
-    /// <param name="compiler">For that copy.</param>
-    /// <param name="mutants">They apply. Those that get no switch are left to the caller.</param>
+    /// <param name="copy">A working copy in which the simulator has been built.</param>
+    /// <param name="compiler">The compiler for that copy.</param>
+    /// <param name="mutants">Mutants that apply to the tree. Any that gets no switch is left to the caller.</param>
     public SwitchedEngine(WorkingCopy copy, MutantCompiler compiler, IEnumerable<Mutant> mutants)
     {
         string directory = Path.Combine(copy.MutantsDirectory, "switched");
@@ -41,7 +41,7 @@ internal sealed class SwitchedEngine
             string failure = worker.Run(number, seed);
             if (failure.Length > 0 && worker.Run(Switches.None, seed).Length > 0)
             {
-                // An earlier mutant may have spoiled what the process shares, such as the pool of buffers.
+                // An earlier mutant may have corrupted process-wide state, such as the buffer pool.
                 worker.Dispose();
                 if (worker.Run(Switches.None, seed) is [_, ..] own) throw new MutantException($"the unchanged tree does not pass seed {seed}: {own}");
                 failure = worker.Run(number, seed);

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace DEngine.Mutants.Switching;
 
-/// <summary>A mutant of the bank behind a switch: each method that it changes has both bodies.</summary>
+/// <summary>A mutant that a switch turns on. Each method that it changes has both bodies.</summary>
 internal sealed class SwitchedMutant
 {
     private readonly List<(SourceFile File, SyntaxNode Old, SyntaxNode New)> _bodies = [];
@@ -35,7 +35,7 @@ internal sealed class SwitchedMutant
         return switched;
     }
 
-    /// <summary>The changed files by their paths. The number of a mutant's switch is its place in the list.</summary>
+    /// <summary>Returns the changed files by path. The number of a mutant's switch is its index in the list.</summary>
     public static Dictionary<string, string> Sources(IReadOnlyList<SwitchedMutant> mutants) => mutants
         .SelectMany((mutant, number) => mutant._bodies.Select(body => (body.File, Wraps: Wraps(body.Old, body.New, number))))
         .GroupBy(body => body.File)

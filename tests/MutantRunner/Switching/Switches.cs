@@ -1,8 +1,8 @@
 namespace DEngine.Mutants.Switching;
 
 /// <summary>
-/// What the switched engine reads. All mutants are in one program, each behind a switch, so that a mutant costs neither a compilation nor the warm-up of
-/// the JIT ("mutant schemata": Untch, Offutt and Harrold, 1993).
+/// The switch that the switched engine reads. All mutants are in one binary, each with its own switch value, so that a mutant costs neither a
+/// compilation nor JIT warm-up ("mutant schemata": Untch, Offutt and Harrold, 1993).
 /// </summary>
 public static class Switches
 {

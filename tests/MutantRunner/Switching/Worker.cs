@@ -6,8 +6,8 @@ using System.Runtime.Loader;
 namespace DEngine.Mutants.Switching;
 
 /// <summary>
-/// The process in which the switched engine runs. It is apart from the runner because a mutant may overflow the stack or never return. Each line of input has
-/// the number of a switch and a seed; the answer is a line with the reason of the failure, or an empty one.
+/// The process in which the switched engine runs. It is separate from the runner because a mutant may overflow the stack or never return. Each
+/// input line has a switch number and a seed. The response is a line with the reason for the failure, or an empty line.
 /// </summary>
 internal static class Worker
 {

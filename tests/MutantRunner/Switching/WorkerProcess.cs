@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace DEngine.Mutants.Switching;
 
-/// <summary>The runner's end of a <see cref="Worker"/>. A process that ends or hangs fails its seed, and the next seed gets a new process. One thread.</summary>
+/// <summary>
+/// The runner's side of a <see cref="Worker"/>. A process that exits or hangs fails its seed, and the next seed gets a new process. Not thread-safe.
+/// </summary>
 internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposable
 {
     private static readonly TimeSpan SeedLimit = TimeSpan.FromMinutes(1);
