@@ -78,7 +78,7 @@ public sealed class AddressTests
         Assert.Equal(IPAddress.Loopback, TcpSockets.SourceOf(((NetworkStream)stream).Socket));
     }
 
-    /// <summary>The one listener of the tests beyond loopback. It accepts and serves nothing.</summary>
+    /// <summary>This is the tests' only listener that is not limited to loopback. It accepts and serves nothing.</summary>
     [Fact]
     public async Task The_wildcard_of_IPv6_takes_IPv4_too()
     {

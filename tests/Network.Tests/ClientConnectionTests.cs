@@ -19,7 +19,8 @@ namespace DEngine.Network.Tests;
 public sealed class ClientConnectionTests
 {
     /// <summary>
-    /// One task writes answers and another reads requests. When the first ends, no more requests may be taken on: they would not be answered.
+    /// One task writes responses and another reads requests. When the first ends, no more requests may be accepted, because they would get no
+    /// response.
     /// </summary>
     [Fact]
     public async Task A_damaged_value_costs_its_read_and_a_mistake_costs_the_connection()

@@ -11,7 +11,7 @@ using DEngine.Storage;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>What a native client holds of a node is counted while it holds it, and no longer (S3).</summary>
+/// <summary>The node memory that a native client holds is counted while the client holds it, and no longer (S3).</summary>
 public sealed class ClientMemoryTests : IAsyncLifetime
 {
     private const int MiB = 1 << 20;

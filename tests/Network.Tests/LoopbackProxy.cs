@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>A TCP proxy, as a sidecar or a tunnel is one. It can stop forwarding on a connection and keep it open.</summary>
+/// <summary>A TCP proxy, like a sidecar or a tunnel. It can stop forwarding on a connection and keep it open.</summary>
 internal sealed class LoopbackProxy : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -52,7 +52,7 @@ internal sealed class LoopbackProxy : IDisposable
         private volatile bool _dropsRequests;
         private volatile bool _dropsAnswers;
 
-        /// <summary>From now on what the dialling side sends is taken and dropped, and with <paramref name="bothWays"/> what comes back as well.</summary>
+        /// <summary>Starts to discard what the dialing side sends and, with <paramref name="bothWays"/>, what comes back as well.</summary>
         public void Stall(bool bothWays = true) => (_dropsRequests, _dropsAnswers) = (true, bothWays);
 
         public void Dispose()

@@ -85,7 +85,7 @@ public sealed class PeerNetworkTests
         Assert.Equal(["refuses WrongCluster", "connected"], observer.Events);
     }
 
-    /// <summary>The machine is gone without a word, and its connection takes no more frames: that is no reason to wait.</summary>
+    /// <summary>The old machine has vanished silently, and its connection accepts no more frames. That must not delay the redial.</summary>
     [Fact]
     public async Task A_peer_that_started_again_elsewhere_is_asked_although_frames_are_under_way_to_the_old_one()
     {
@@ -109,7 +109,7 @@ public sealed class PeerNetworkTests
         (await AcceptAsync(listener, HandshakeStatus.Ok).WaitAsync(Patience.Long)).Dispose();
     }
 
-    /// <summary>In between, a copy of the peer's directory that runs elsewhere would be taken for the peer (Z4).</summary>
+    /// <summary>Otherwise, in the meantime, a copy of the peer's directory that runs elsewhere would be mistaken for the peer (Z4).</summary>
     [Fact]
     public async Task The_life_that_has_answered_counts_until_the_address_was_asked_again()
     {
@@ -126,7 +126,7 @@ public sealed class PeerNetworkTests
         await Patience.UntilAsync(() => network.AnsweringAt(Peer).IsNone);
     }
 
-    /// <summary>What a node of another cluster has in its log is nothing that a node need know (Z6).</summary>
+    /// <summary>A node has no need to know what a node of another cluster has in its log (Z6).</summary>
     [Fact]
     public async Task The_directory_of_a_peer_is_passed_on_though_it_refuses_but_not_that_of_another_cluster()
     {
@@ -173,7 +173,7 @@ public sealed class PeerNetworkTests
         Assert.Equal(["connected"], observer.Events);
     }
 
-    /// <summary>The receiver judges frames by the greeting of their connection.</summary>
+    /// <summary>The receiver validates frames against the handshake of their connection.</summary>
     [Fact]
     public async Task A_frame_waits_for_the_greeting_that_goes_with_it()
     {
@@ -194,7 +194,7 @@ public sealed class PeerNetworkTests
         Assert.Equal(["connected", "connected"], observer.Events);
     }
 
-    /// <summary>A task that throws ends without a word, unless its exception is observed.</summary>
+    /// <summary>A task that throws ends silently unless its exception is observed.</summary>
     [Fact]
     public async Task A_link_that_ends_by_what_nobody_foresaw_says_so()
     {
@@ -212,7 +212,7 @@ public sealed class PeerNetworkTests
     {
         var own = new HandshakeIdentity { ClusterId = "test", Node = Self };
 
-        // A starved machine is no peer that is lost.
+        // A slow test machine must not look like a lost peer.
         TransportOptions patient = options with { ConnectTimeout = Patience.Long };
         var network = new PeerNetwork(
             own, patient, observer, error => observer.Events.Enqueue($"fatal {error.Message}"),
@@ -230,7 +230,7 @@ public sealed class PeerNetworkTests
             byte[] buffer = new byte[Handshake.HelloBytesMax];
             if (await ReadHelloAsync(accepted, buffer) is not { } hello)
             {
-                // On a starved machine the dialer may have given up before it was heard; it dials again.
+                // On a starved machine the dialer may have given up before its hello was read. It then dials again.
                 accepted.Dispose();
                 continue;
             }
@@ -243,7 +243,7 @@ public sealed class PeerNetworkTests
         }
     }
 
-    /// <summary>What the dialer says first; null: it has hung up.</summary>
+    /// <summary>Returns the dialer's hello, or null if it has closed the connection.</summary>
     private static async Task<ClientHello?> ReadHelloAsync(Socket accepted, byte[] buffer)
     {
         int received = 0;
@@ -264,7 +264,7 @@ public sealed class PeerNetworkTests
         }
         catch (SocketException)
         {
-            // Reset: closed as well.
+            // A reset also counts as closed.
             return 0;
         }
     }
@@ -293,12 +293,12 @@ public sealed class PeerNetworkTests
         /// <summary>Why peers were reported as lost.</summary>
         public ConcurrentQueue<string> Reasons { get; } = new();
 
-        /// <summary>The peers that have said what their directory is.</summary>
+        /// <summary>The peers that have sent their directory stamp.</summary>
         public ConcurrentQueue<NodeId> Greetings { get; } = new();
 
         public Action OnConnected { get; init; } = () => { };
 
-        /// <summary>A link counts as connected a moment before its observer is told, so a test of the events waits for the event.</summary>
+        /// <summary>A link counts as connected a moment before its observer is notified, so a test of the events waits for the event.</summary>
         public Task UntilConnectedAsync() => Patience.UntilAsync(() => Events.Contains("connected"));
 
         public void OnPeerConnected(NodeId peer, string address)

@@ -18,7 +18,7 @@ public sealed class PeerTwiceTests
     private static readonly NodeId Self = new(1);
     private static readonly NodeId Peer = new(2);
 
-    /// <summary>Each used to close the other's connection, dial again, and so on without end: the member was cut off by its copy.</summary>
+    /// <summary>Each process used to close the other's connection and redial, endlessly, so the member was cut off by its copy.</summary>
     [Fact]
     public async Task A_copy_of_a_members_directory_does_not_cut_the_member_off()
     {
@@ -42,7 +42,7 @@ public sealed class PeerTwiceTests
         await Patience.UntilAsync(() => !observer.Events.IsEmpty);
         Assert.Equal([$"twice {Peer}"], observer.Events);
 
-        // When the member itself dials again, its connection before is closed, and that of the copy is not.
+        // When the member itself dials again, its previous connection is closed, and the copy's is not.
         using Socket again = await GreetAsync(number, member);
         Assert.Equal(0, await PeerNetworkTests.CountUntilClosedAsync(first));
         await Patience.UntilAsync(() => port.Connections == 2);

@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>A healthy connection is never given up, however little or slowly it carries.</summary>
+/// <summary>A healthy connection is never dropped, however little or slowly it carries data.</summary>
 public sealed class SilenceDetectorTests
 {
     private const int Ticks = 100 * SilenceDetector.TicksPerTimeout;

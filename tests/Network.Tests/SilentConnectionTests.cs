@@ -17,7 +17,7 @@ using DEngine.Storage;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>Connections between peers that are open and carry nothing, as behind a proxy that hangs.</summary>
+/// <summary>Connections between peers that are open but carry nothing, as with a proxy that hangs.</summary>
 public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly NodeId Dialler = new(2);
@@ -30,7 +30,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         ConnectTimeout = Patience.Long,
     };
 
-    /// <summary>It does not run, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
+    /// <summary>The loop is not started, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
     private readonly LoopAlone _alone = new(new MemoryLog(), new NodeLoopOptions { InboxBytesMax = 1 << 20, PollsSockets = false }, isStarted: false);
     private readonly PeerNetworkTests.Observer _observer = new();
     private readonly ConcurrentQueue<MessageKind> _heard = new();
