@@ -6,10 +6,13 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.PlatformCheck;
 
-/// <summary>Three nodes take writes while each is killed in turn, and then all at once. Every node must have every write, and make a backup that is whole.</summary>
+/// <summary>
+/// Three nodes accept writes while each is killed in turn. Then all are killed together. Every node must have every write, and a backup
+/// must be valid.
+/// </summary>
 /// <param name="command">Runs <c>dengine</c> with the arguments that follow it.</param>
-/// <param name="usesFaster">For log and state.</param>
-/// <param name="usesTls">Mutual, with certificates that the program itself has made.</param>
+/// <param name="usesFaster">Whether to use FASTER for the log and the state.</param>
+/// <param name="usesTls">Whether to use mutual TLS, with certificates that <c>dengine</c> itself generates.</param>
 internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesTls) : IDisposable
 {
     private const int WritesOfARound = 120;
@@ -72,7 +75,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
 
     private static string ValueOf(int write) => $"{write}".PadRight(2000, 'v');
 
-    /// <summary>Timeouts for an emulator, and snapshots so often that a node which was away may need one.</summary>
+    /// <summary>The timeouts suit an emulator, and snapshots are so frequent that a node that was down may need one.</summary>
     private string Configuration() => $$"""
         [cluster]
         initial_cluster = [{{string.Join(", ", _addresses.Select((address, node) => $"{{ id = {node + 1}, address = '{address}' }}"))}}]
@@ -156,7 +159,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
         }
     }
 
-    /// <summary>Repeats a call through starts and elections, while no node has ended by itself.</summary>
+    /// <summary>Retries a call through startups and elections, as long as no node has exited by itself.</summary>
     private async Task<T> PersistAsync<T>(Func<Task<T>> call)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(200))

@@ -12,7 +12,7 @@ internal static class StorageCheck
     public static int Run() => LogStorageConformance.RunAll(() => new OnFiles(disk => new WriteAheadLog(disk)))
         + LogStorageConformance.RunAll(() => new OnFiles(disk => new FasterLogStorage(disk, new FasterLogOptions())));
 
-    /// <summary>A crash here gives up the directory's lock, as the end of a process does.</summary>
+    /// <summary>A simulated crash releases the directory's lock, as a process exit does.</summary>
     private sealed class OnFiles(Func<IDisk, ILogStorage> create) : LogStorageFixture
     {
         private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-platform-");
