@@ -72,7 +72,7 @@ public sealed class BackgroundSyncTests : IDisposable
         Assert.Equal((0, true), (late.Ticket, late.Synced));
     }
 
-    /// <summary>The sync that follows on the log's own thread would succeed, as on Linux, where a failure is reported once.</summary>
+    /// <summary>The next sync on the log's own thread would succeed, as on Linux, where a failure is reported only once.</summary>
     [Theory]
     [InlineData("nothing")]
     [InlineData("a vote")]
@@ -99,7 +99,7 @@ public sealed class BackgroundSyncTests : IDisposable
         Assert.NotEqual(RecoveryReason.None, again.Open(_ => { }).Recovery);
     }
 
-    /// <summary>The sync's thread does not wait for the log's to look.</summary>
+    /// <summary>The sync thread does not wait for the log thread to check on it.</summary>
     [Fact]
     public async Task A_sync_may_end_at_any_moment()
     {

@@ -7,7 +7,7 @@ using DEngine.Runtime.Tests.Threads;
 
 namespace DEngine.Runtime.Tests.Disk;
 
-/// <summary>The disk's worker on the test's own thread: what it reports, and how long it means to wait.</summary>
+/// <summary>Runs the disk worker on the test's own thread, to check what it reports and how long it intends to wait.</summary>
 public sealed class DiskReportsTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -126,7 +126,7 @@ public sealed class DiskWorkerTests : IDisposable
         Assert.Equal(["write 1", "stop"], log.Calls);
     }
 
-    /// <summary>A stop leaves a disk that hangs behind.</summary>
+    /// <summary>A stop abandons the thread of a disk that hangs.</summary>
     [Fact]
     public async Task The_thread_of_the_disk_keeps_no_process_alive()
     {

@@ -29,7 +29,7 @@ public sealed class FullDiskStopTests : IDisposable
         worker.Submit(Batch(2, term: 2, first: 3, count: 3, Large, truncateFrom: 3));
         await Patience.UntilAsync(() => _full.Contains(true));
 
-        // Small enough for what is left of the open segment: an overwritten term would be under a newer one.
+        // This batch fits the rest of the open segment. Writing it would leave entries that should have been overwritten before one of a newer term.
         worker.Submit(Batch(3, term: 2, first: 6, count: 1, 10));
         StopInTime(worker);
         Assert.Empty(_failures);
@@ -122,7 +122,7 @@ public sealed class FullDiskStopTests : IDisposable
         return worker;
     }
 
-    /// <summary>Entries 1 to 5 of term 1 are durable, and there is no room for more than a little.</summary>
+    /// <summary>Makes entries 1 to 5 of term 1 durable, and leaves almost no free space.</summary>
     private async Task<DiskWorker<RealThreads>> FilledUpAsync(WriteAheadLog log)
     {
         DiskWorker<RealThreads> worker = Start(log);

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Runtime.Tests.Disk;
 
-/// <summary>A log that remembers what was asked of it and fails when it is told to.</summary>
+/// <summary>A log that records the calls made to it and fails on demand.</summary>
 internal sealed class ScriptedLog : ILogStorage
 {
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class ScriptedLog : ILogStorage
     /// <summary>What each piece of a scrub finds.</summary>
     public ScrubStep Scrubbed { get; init; } = ScrubStep.Nothing;
 
-    /// <summary>What the last batch has said.</summary>
+    /// <summary>The commit index of the last written batch.</summary>
     public long Committed { get; private set; }
 
     public IReadOnlyList<string> Calls

@@ -7,14 +7,14 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 
-/// <summary>Takes any kind of answer, and writes it down.</summary>
+/// <summary>Receives every kind of response, and records it.</summary>
 internal sealed class Caller : ICommandReceiver, IOperationReceiver, IReadReceiver, IFlushable
 {
     public ConcurrentQueue<string> Heard { get; } = new();
 
     public ulong Token { get; set; }
 
-    /// <summary>Asked to flush this caller after each answer to a command, as a connection does.</summary>
+    /// <summary>The loop that is asked to flush this caller after each response to a command, as a connection does.</summary>
     public NodeLoop? Flusher { get; init; }
 
     public void OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)

@@ -55,7 +55,7 @@ public sealed class InboxTests
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
     }
 
-    /// <summary>A frame keeps the whole array from being used otherwise.</summary>
+    /// <summary>A frame keeps its entire array from being reused.</summary>
     [Fact]
     public void Frames_count_as_what_they_hold()
     {

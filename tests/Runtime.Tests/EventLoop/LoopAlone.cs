@@ -20,7 +20,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 
-/// <summary>A loop whose node is the only member, so that it leads at once.</summary>
+/// <summary>A loop whose node is the only member, so that it becomes the leader immediately.</summary>
 internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 {
     private readonly MonotonicClock _clock = new();
@@ -77,7 +77,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(Patience.Long);
 
-    /// <summary>It answers a stranger whose frames a test has posted.</summary>
+    /// <summary>Discards the node's responses to a non-member whose frames a test has posted.</summary>
     public void Send(NodeId target, ReadOnlySpan<byte> frame)
     {
     }

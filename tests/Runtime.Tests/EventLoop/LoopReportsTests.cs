@@ -104,7 +104,7 @@ public sealed class LoopReportsTests
         Assert.Equal(["command 5", "flush"], caller.Heard.Select(heard => string.Join(' ', heard.Split(' ').Take(2))));
     }
 
-    /// <summary>The first three come in the pass that fails, the others when it is under way.</summary>
+    /// <summary>The first three requests arrive in the pass that fails, and the others while it is running.</summary>
     [Fact]
     public async Task What_had_not_reached_a_node_that_fails_is_told_that_it_was_not_applied()
     {
@@ -159,7 +159,7 @@ public sealed class LoopReportsTests
         Assert.Equal(PostResult.Closed, alone.Loop.TrySubmitRead(caller, ReadConsistency.Eventual));
         Assert.Equal(PostResult.Closed, alone.Loop.TryPostFrames(new NodeId(2), default, [], 0));
 
-        // More than may wait at once: each gives its place back.
+        // More calls than may wait concurrently, so each must release its slot.
         for (int call = 0; call < 100; call++)
             await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long));
     }

@@ -90,7 +90,7 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         log.IsFull = true;
 
-        // The write that finds the disk full waits for room; the ones behind it are refused.
+        // The write that finds the disk full waits for free space. Later writes are rejected.
         Task<OperationOutcome> first = alone.PutAsync("b", "2");
         await Patience.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
         Assert.Equal(OperationOutcome.StorageFull, await alone.PutAsync("c", "3"));
@@ -115,7 +115,7 @@ public sealed class NodeLoopTests
         Assert.IsType<InvariantViolationException>(await NodeWatch.TakeAsync(alone.Fatal));
     }
 
-    /// <summary>What one pass has taken together: the first request breaks the node, and no caller behind it may wait for ever.</summary>
+    /// <summary>One pass takes several requests together. The first breaks the node, and no later caller may wait forever.</summary>
     [Fact]
     public async Task Whoever_waits_behind_what_ends_the_loop_is_answered()
     {

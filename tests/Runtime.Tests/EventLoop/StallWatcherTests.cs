@@ -3,7 +3,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 
-/// <summary>A loop that was held up says by what.</summary>
+/// <summary>A loop that stalled reports the cause.</summary>
 public sealed class StallWatcherTests
 {
     private readonly List<LoopStall> _stalls = [];

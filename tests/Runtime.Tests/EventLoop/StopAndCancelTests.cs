@@ -9,7 +9,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 
-/// <summary>What is stopped or cancelled ends, whatever it was at, and says nothing that is no longer true.</summary>
+/// <summary>Work that is stopped or cancelled ends, whatever it was doing, and reports nothing that is no longer true.</summary>
 public sealed class StopAndCancelTests
 {
     [Fact]
@@ -96,7 +96,7 @@ public sealed class StopAndCancelTests
         Assert.True(isStopping);
     }
 
-    /// <summary>Until the pass has ended that takes what was posted before.</summary>
+    /// <summary>Waits for the end of the pass that takes everything posted so far.</summary>
     private static async Task PassesAsync(LoopAlone alone)
     {
         for (int pass = 0; pass < 3; pass++) await alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long);

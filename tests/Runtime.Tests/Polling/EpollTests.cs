@@ -3,7 +3,7 @@ using DEngine.Runtime.Polling;
 
 namespace DEngine.Runtime.Tests.Polling;
 
-/// <summary>Waits that are no whole number of milliseconds. Only Linux has the poll.</summary>
+/// <summary>Waits that include a fraction of a millisecond. Only Linux has epoll.</summary>
 public sealed class EpollTests
 {
     private static readonly TimeSpan Fraction = TimeSpan.FromMicroseconds(100);

@@ -2,7 +2,7 @@ using DEngine.Runtime.Snapshots;
 
 namespace DEngine.Runtime.Tests.Snapshots;
 
-/// <summary>A sleep stands for a read that waits for the device.</summary>
+/// <summary>A sleep simulates a read that waits for the device.</summary>
 public sealed class ParallelReadersTests
 {
     private readonly ParallelReaders _readers = new("readers under test");

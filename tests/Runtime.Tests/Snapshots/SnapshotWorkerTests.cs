@@ -22,7 +22,7 @@ public sealed class SnapshotWorkerTests : IDisposable
     {
         SnapshotWorker worker = Create(new ScrubLimits(1 << 30, TimeSpan.FromMilliseconds(1), 1 << 16), result =>
         {
-            // On the worker's thread, which alone may use the disk.
+            // This runs on the worker's thread, which is the only one that may use the disk.
             if (result is SnapshotResult.Saved) _disk.Poke(_disk.List().Single(name => name.EndsWith(".snap", StringComparison.Ordinal)), 70, new byte[8]);
             _results.Enqueue(result);
         });

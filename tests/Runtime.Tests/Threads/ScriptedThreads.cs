@@ -2,7 +2,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.Threads;
 
-/// <summary>One thread that plays them all: a wait is written down, and what the others do meanwhile happens inside it.</summary>
+/// <summary>Simulates all threads on one. Each wait is recorded, and the other threads' actions run inside it.</summary>
 internal readonly struct ScriptedThreads : IThreads
 {
     [ThreadStatic]
@@ -56,7 +56,7 @@ internal readonly struct ScriptedThreads : IThreads
 
         public List<TimeSpan> Waits { get; } = [];
 
-        /// <summary>One for each wait.</summary>
+        /// <summary>The other threads' actions. Each wait runs one of them.</summary>
         public Queue<Action> Meanwhile { get; } = new();
     }
 }

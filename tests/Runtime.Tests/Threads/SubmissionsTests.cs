@@ -81,7 +81,7 @@ public sealed class SubmissionsTests
         Assert.Equal(2, script.Waits.Count);
     }
 
-    /// <summary>These, and then no time.</summary>
+    /// <summary>Returns a function that yields these times in turn, and then zero.</summary>
     private static Func<TimeSpan> Times(params TimeSpan[] times)
     {
         var left = new Queue<TimeSpan>(times);
