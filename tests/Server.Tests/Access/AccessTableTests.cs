@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>Tries each of <see cref="Operations"/> with no login, a wrong one, a narrow role on its own key and on another, and root.</summary>
+/// <summary>
+/// Tries each of <see cref="Operations"/> without credentials, with wrong ones, with a narrow role on its own key and on another, and as root.
+/// </summary>
 public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private const string Done = "done", Failed = "failed for another reason", Wrong = "wrong";
@@ -134,7 +136,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         ];
     }
 
-    /// <summary>etcd has one error for a missing token and another for a wrong one. It refuses a watch in an answer.</summary>
+    /// <summary>etcd has one error for a missing token and another for a wrong one. It rejects a watch in a response message.</summary>
     private static string EtcdOutcome(Attempt attempt, int code, string text)
     {
         bool Is(int number, string name, string reason) =>

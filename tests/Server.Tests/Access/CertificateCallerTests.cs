@@ -20,7 +20,7 @@ public sealed class CertificateCallerTests
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync("app", "/put", """{"key":"other/1","value":"v"}"""));
         Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync("stranger", "/put", """{"key":"own/1","value":"v"}"""));
 
-        // The members' own names are no users, so the leader has taken this as root's.
+        // The members' certificate names are not users, so a success shows that the leader treated this request as root's.
         Assert.Equal(HttpStatusCode.OK, await PostAsync("root", "/upgrade", "{}"));
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync("app", "/upgrade", "{}", claims: "name=root"));
 

@@ -15,7 +15,7 @@ internal static class JsonCalls
         .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null)).OfType<ServiceDescriptor>()
         .SelectMany(service => service.Methods).ToDictionary(method => $"/{method.Service.FullName}/{method.Name}");
 
-    /// <summary>On the wire every kind of call is a stream both ways.</summary>
+    /// <summary>Opens a duplex call, because on the wire every kind of call is a stream in both directions.</summary>
     public static async Task<AsyncDuplexStreamingCall<IMessage, IMessage>> OpenAsync(this SecuredNode node, string path, string json, string? token)
     {
         MethodDescriptor method = Methods[path];
@@ -28,7 +28,7 @@ internal static class JsonCalls
         return call;
     }
 
-    /// <returns>The gRPC code, and the next answer as JSON or the error's text.</returns>
+    /// <returns>The gRPC code, and the next response as JSON or the error's text.</returns>
     public static async Task<(int Code, string Text)> NextAsync(this AsyncDuplexStreamingCall<IMessage, IMessage> call)
     {
         try

@@ -10,7 +10,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>A node whose users are outdated or missing says that it is not ready, and does not blame valid credentials.</summary>
+/// <summary>A node whose users are outdated or missing reports that it is not ready, and does not blame valid credentials.</summary>
 public sealed class NotReadyInsteadOfDeniedTests : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -48,7 +48,7 @@ public sealed class NotReadyInsteadOfDeniedTests : IDisposable
             async () => await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("k") }, [new("token", token)]));
         Assert.Equal(StatusCode.Unavailable, range.StatusCode);
 
-        // The web UI shows its login form only after a 401.
+        // The web UI shows its sign-in form only after a 401.
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync($"{outdated}/ui/state", body: null, token: null));
     }
 

@@ -13,12 +13,12 @@ internal enum Need
 }
 
 /// <summary>
-/// Every operation of every face, with what its caller needs. In a request, $KEY is an existing key, $LEASE its lease, $LED the name of an election that has a
-/// leader, and $NEW a key or name that is not in use. What root may do is asked so that it changes little.
+/// Every operation of every API, with the access that its caller needs. In a request, $KEY is an existing key, $LEASE its lease, $LED the name of
+/// an election that has a leader, and $NEW a key or name that is not in use. The requests that need root are chosen to change little.
 /// </summary>
 internal static class Operations
 {
-    /// <summary>By path. A request that begins with a brace is a POST, and any other is the query of a GET.</summary>
+    /// <summary>The HTTP operations by path. A request that begins with a brace is a POST, and any other is the query of a GET.</summary>
     public static Dictionary<string, (Need Need, string Request)> Http { get; } = new(Server.Page.WebUiFiles.Paths.ToDictionary(path => path, _ => (Nothing, "")))
     {
         ["/metrics"] = (Nothing, ""),
@@ -88,7 +88,7 @@ internal static class Operations
         ["/machines/adopt"] = (Root, "{'name':'none','node_id':1}"),
     };
 
-    /// <summary>By method, for gRPC and the gateway.</summary>
+    /// <summary>The operations of gRPC and the gateway, by method.</summary>
     public static Dictionary<string, (Need Need, string Request)> Grpc { get; } = new()
     {
         ["/etcdserverpb.KV/Range"] = (Keys, "{'key':'$KEY'}"),
@@ -153,7 +153,7 @@ internal static class Operations
         ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo"] = (Nothing, "{'list_services':''}"),
     };
 
-    /// <summary>By the request on the wire. A call gets a client, $KEY and $LEASE.</summary>
+    /// <summary>The native operations by wire request. Each call receives a client, $KEY and $LEASE.</summary>
     public static Dictionary<string, (Need Need, Func<IKeyValueClient, string, long, Task> Call)> Native { get; } = new()
     {
         ["OnClientGet"] = (Keys, async (client, key, _) => await client.GetAsync(key)),
@@ -190,7 +190,9 @@ internal static class Operations
         ["AccessAction.RevokeServicePermission"] = (Root, (client, _, _) => client.Auth.RevokeServicePermissionAsync("app", "none")),
     };
 
-    /// <summary>What carries the requests above, logs in, steers an open watch or finds the members; and the leader's own command, which no client sends.</summary>
+    /// <summary>
+    /// The requests that carry those above, authenticate, control an open watch or discover members, and a leader's command that no client sends.
+    /// </summary>
     public static string[] NativeWithoutCall { get; } =
         ["OnClientCommand", "OnQuery", "OnLogin", "OnWatchCredit", "OnWatchCancel", "OnClientWatchMembers", "StoreCommand.Maintain"];
 }

@@ -8,7 +8,7 @@ using Grpc.Core;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>On each way into a node, a password is the one that was meant, or is refused.</summary>
+/// <summary>However a password reaches a node, it is either decoded as intended or rejected.</summary>
 public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Theory]

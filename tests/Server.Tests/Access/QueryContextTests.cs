@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>What a query is told beside the state.</summary>
+/// <summary>The context that a query receives in addition to the state.</summary>
 public sealed class QueryContextTests
 {
     [Fact]
@@ -44,7 +44,7 @@ public sealed class QueryContextTests
             Seen seen = await desk.QueryAsync(new Look());
             Assert.InRange(seen.Time, stamped.Time, stamped.Time + Waiting.Limit);
 
-            // An idle leader writes an entry only every two seconds, so these times come from no entry.
+            // An idle leader writes an entry only every two seconds, so these times cannot come from entries.
             HashSet<TimeSpan> times = [];
             using var patience = new CancellationTokenSource(Waiting.Limit);
             while (times.Count < 100) times.Add((seen = await desk.QueryAsync(new Look(), ReadConsistency.Eventual, patience.Token)).Time);

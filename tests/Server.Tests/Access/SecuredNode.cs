@@ -6,7 +6,9 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>One embedded node with every API and with authentication on. Beside root it has the user app, which may write own/ and write/, and read own/.</summary>
+/// <summary>
+/// One embedded node with every API and with authentication enabled. Its users are root and app, which may write own/ and write/, and read own/.
+/// </summary>
 public sealed class SecuredNode : IAsyncLifetime
 {
     private EmbeddedTestCluster _cluster = null!;
@@ -59,8 +61,8 @@ public sealed class SecuredNode : IAsyncLifetime
         return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
     }
 
-    /// <summary>A POST of JSON that is written with single quotes, or without a body a GET.</summary>
-    /// <returns>The status, and the first line of the answer.</returns>
+    /// <summary>Sends a POST of JSON that is written with single quotes, or a GET if there is no body.</summary>
+    /// <returns>The status, and the first line of the response.</returns>
     internal async Task<(int Status, string Line)> SendAsync(string path, string? json, string? token)
     {
         using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));

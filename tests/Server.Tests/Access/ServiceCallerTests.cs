@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>Three nodes with a service and with logins on. The user app may use all keys, and at first nothing of the service.</summary>
+/// <summary>Three nodes with a service and with authentication enabled. The user app may use all keys, but initially not the service.</summary>
 public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -124,7 +124,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
 
     private string AuditLogOf(uint node) => Path.Combine(_folder, $"{node}.log");
 
-    /// <param name="expected">The buyer that a command's handler has seen, the answer to a query, and the name of the first event.</param>
+    /// <param name="expected">The buyer that a command's handler has seen, the result of a query, and the name of the first event.</param>
     private async Task AssertOutcomesAsync(string expected)
     {
         foreach (string endpoint in _cluster.Endpoints)

@@ -8,7 +8,9 @@ using DEngine.Simulation.Tests.Reporting;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>How long a token lasts. A second token, which is issued later and only shown to the HTTP API, tells when a lifetime is over.</summary>
+/// <summary>
+/// How long a token lasts. A second token, which is issued later and used only with the HTTP API, shows when a lifetime has elapsed.
+/// </summary>
 [Trait("Size", "Long")]
 public sealed class TokenTests : IAsyncLifetime, IDisposable
 {

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Balancer;
 
-/// <summary>The processes of examples/three-nodes-embedded with its own files. Callers name the example's ports, and get free ones.</summary>
+/// <summary>Runs examples/three-nodes-embedded with its own files. Callers name the example's ports, which are mapped to free ones.</summary>
 internal sealed partial class EmbeddedExample : IDisposable
 {
     public const int BalancerPort = 8080;
@@ -20,7 +20,7 @@ internal sealed partial class EmbeddedExample : IDisposable
 
     public RealNode this[int node] => _instances[node];
 
-    /// <summary>Completes when they are ready.</summary>
+    /// <summary>Starts the nodes, and completes when they are ready.</summary>
     public async Task StartAsync(params int[] nodes)
     {
         foreach (int node in nodes)
@@ -63,7 +63,7 @@ internal sealed partial class EmbeddedExample : IDisposable
         _directory.Delete(recursive: true);
     }
 
-    /// <summary>Status 0: there was no answer.</summary>
+    /// <summary>Returns status 0 if there was no response.</summary>
     private static async Task<(int Status, string Body)> ReadAsync(Task<HttpResponseMessage> request)
     {
         try

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Balancer;
 
-/// <summary>Outages are printed and not judged: they depend on what else the machine does.</summary>
+/// <summary>Outages are printed but not asserted on, because they depend on the machine's other load.</summary>
 public sealed class EmbeddedExampleTests(ITestOutputHelper output) : IDisposable
 {
     private readonly EmbeddedExample _example = new();
@@ -51,7 +51,7 @@ public sealed class EmbeddedExampleTests(ITestOutputHelper output) : IDisposable
         {
             for (int node = 1; node <= 3; node++)
             {
-                // The balancer needs a check to learn that the last one is back.
+                // The balancer needs a health check to learn that the previous node is back.
                 await Task.Delay(500);
                 Assert.Equal(0, await _example[node].TerminateAsync());
                 await _example.StartAsync(node);

@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Balancer;
 
-/// <summary>A test behind HAProxy: skipped, with a line that says so, where that is missing.</summary>
+/// <summary>A test that needs HAProxy. It is skipped, with a message, where HAProxy is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class HAProxyFactAttribute : FactAttribute
 {

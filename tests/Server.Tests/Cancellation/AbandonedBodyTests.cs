@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Server.Tests.Cancellation;
 
-/// <summary>A client can leave between any two writes of an encoder. Protobuf asks for ever if it then gets an empty buffer, and other encoders throw.</summary>
+/// <summary>
+/// A client can disconnect between any two writes of an encoder. Given an empty buffer, protobuf retries forever, and other encoders throw.
+/// </summary>
 public sealed class AbandonedBodyTests
 {
     [Theory]

@@ -8,10 +8,10 @@ using Google.Protobuf;
 
 namespace DEngine.Server.Tests.Cancellation;
 
-/// <summary>Wherever in an answer its client leaves, the request ends and its view of the store is closed.</summary>
+/// <summary>At whatever point in a response its client disconnects, the request ends and its view of the store is closed.</summary>
 public sealed class CancelledAnswerTests
 {
-    /// <summary>A message of a range stream has room for one such value, and a fragment of a watch for two. Its last piece is longer than a step.</summary>
+    /// <summary>A message of a range stream fits one such value, and a watch fragment fits two. Its last piece is longer than a step.</summary>
     private const int ValueBytes = 650_000, StepBytes = 49_999;
 
     private const int Values = 3;
@@ -45,7 +45,7 @@ public sealed class CancelledAnswerTests
     [InlineData("/watch?prefix=long/&from_revision=1&times=true")]
     public Task A_cancelled_request_of_HTTP_leaves_nothing_behind(string path) => LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
 
-    /// <summary>Each range is sorted in the view of the answer, before the first byte is sent.</summary>
+    /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]
     public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_leaves_nothing_behind() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
@@ -62,7 +62,7 @@ public sealed class CancelledAnswerTests
         await Waiting.UntilAsync(() => !HasOpenView(cluster));
     });
 
-    /// <summary>Only an open call counts against the node's limits, and keeps the loan for its answer.</summary>
+    /// <summary>Only an open call counts against the node's limits, and keeps the memory that it borrowed for its response.</summary>
     [Fact]
     public Task A_call_stays_open_while_its_client_does_not_take_an_answer_from_memory() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
@@ -79,7 +79,7 @@ public sealed class CancelledAnswerTests
         async Task<int> OpenCallsAsync() => (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[0]}/top")))!["held"]!["total"]!["calls"]!;
     });
 
-    /// <summary>The node has no memory for the long value, so it sends that from a view, behind the short answer that it has gathered before.</summary>
+    /// <summary>The node has no memory for the long value, so it sends that from a view, after the short response that it has buffered.</summary>
     [Fact]
     public Task A_native_client_that_leaves_among_its_answers_leaves_nothing_behind() => FaceCluster.RunAsync(
         1,

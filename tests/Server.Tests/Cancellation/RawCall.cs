@@ -5,7 +5,7 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Cancellation;
 
-/// <summary>One request on a connection of its own, whose client leaves at an exact byte of the answer. No library lets a client do that.</summary>
+/// <summary>One request on its own connection, whose client leaves at an exact byte of the response. No library lets a client do that.</summary>
 internal sealed class RawCall : IDisposable
 {
     /// <summary>RFC 9113, sections 4.1, 6 and 7.</summary>
@@ -23,14 +23,14 @@ internal sealed class RawCall : IDisposable
         return new RawCall(socket);
     }
 
-    /// <summary>Sends a request of HTTP/1.1, and reads so many bytes of its answer. Without a body it is a GET.</summary>
+    /// <summary>Sends an HTTP/1.1 request, and reads the given number of bytes of its response. Without a body it is a GET.</summary>
     public async Task BeginHttp1Async(string path, byte[] body, int answerBytes)
     {
         await SendAsync([.. Encoding.ASCII.GetBytes($"{MethodOf(body)} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {body.Length}\r\n\r\n"), .. body]);
         await ReadAsync(answerBytes);
     }
 
-    /// <summary>The same with HTTP/2, whose flow control lets the node send no further byte.</summary>
+    /// <summary>Sends an HTTP/2 request, and reads the given number of bytes of its response. Flow control lets the node send no more.</summary>
     public async Task BeginHttp2Async(string path, byte[] body, int answerBytes, bool isGrpc = false)
     {
         (string Name, string Value)[] fields =
@@ -54,7 +54,7 @@ internal sealed class RawCall : IDisposable
         static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
     }
 
-    /// <summary>Cancels the request of HTTP/2, and keeps its connection.</summary>
+    /// <summary>Cancels the HTTP/2 request, and keeps its connection.</summary>
     public Task ResetAsync() => SendAsync(Frame(Reset, 0, stream: 1, Number(Cancel)));
 
     /// <summary>Breaks the connection, as the end of a process does.</summary>

@@ -59,7 +59,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
     [Fact]
     public async Task A_frozen_endpoint_costs_neither_the_command_nor_its_certainty()
     {
-        // The system takes connections for a process that is stopped, and keeps what comes.
+        // The operating system accepts connections for a stopped process, and buffers what arrives.
         using TcpListener frozen = new(IPAddress.Loopback, 0);
         frozen.Start();
         Session put = await Session.Run("put", "k", "v", "--wait", "--endpoints", $"127.0.0.1:{((IPEndPoint)frozen.LocalEndpoint).Port},{node.Port}");

@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>What someone finds who knows no command yet. These tests read the printed help alone.</summary>
+/// <summary>What a new user can discover from the help. These tests read only the printed help.</summary>
 public sealed class HelpTests
 {
-    /// <summary>The flags that commands describe in different words, each with what all those words must say. Any other flag has one description.</summary>
+    /// <summary>The flags whose description differs between commands, with a pattern that each must match. Other flags have only one.</summary>
     private static readonly Dictionary<string, string> Meanings = new()
     {
         ["--all"] = "every key|All failed",
@@ -103,7 +103,7 @@ public sealed class HelpTests
         return help.Out;
     }
 
-    /// <summary>Of this command and all below it. The flags of <c>etcd</c> are etcd's own.</summary>
+    /// <summary>Returns the help rows of this command and all its subcommands, except <c>etcd</c>, whose flags are etcd's own.</summary>
     private static async Task<List<Row>> RowsAsync(string command = "")
     {
         List<Row> rows = RowsOf(command, await HelpAsync(command));
@@ -127,7 +127,7 @@ public sealed class HelpTests
 
     private sealed record Row(string Command, string Heading, string Label, string Text)
     {
-        /// <summary>Of <c>-e, --endpoints &lt;HOST:PORT&gt;</c>: <c>--endpoints</c>.</summary>
+        /// <summary>The long name, such as <c>--endpoints</c> for <c>-e, --endpoints &lt;HOST:PORT&gt;</c>.</summary>
         public string Name => Label.Split(", ")[^1].Split(' ')[0];
     }
 }

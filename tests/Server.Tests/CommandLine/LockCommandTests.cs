@@ -6,10 +6,12 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary><c>dengine lock</c> at a node that requires logins. It runs as a real process, for it adopts and reaps the children of the one that it is in.</summary>
+/// <summary>
+/// <c>dengine lock</c> at a node that requires authentication. It runs as a real process, because it adopts and reaps its process's children.
+/// </summary>
 public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNode>, IDisposable
 {
-    /// <summary>A script that runs until the test lets it end or is over, and takes its traps at once.</summary>
+    /// <summary>A script that runs until the test lets it end or finishes, and handles its traps immediately.</summary>
     private const string UntilTold = "echo began; while [ ! -e end ] && [ -e $PWD ]; do sleep 0.05 & wait $!; done";
 
     /// <summary>A shell whose work is in a second process.</summary>
@@ -73,7 +75,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.Equal(3, await ExitCodeAsync(waiter));
         Assert.Equal(1, await QueuedAsync());
 
-        // On a busy machine the time may be over before the login, which is another exit code.
+        // On a busy machine the timeout may expire before authentication, which gives another exit code.
         await RealCluster.UntilAsync(async () => await ExitCodeAsync(Start([RealNode.Executable, "lock", _name, "--timeout", "2", "echo", "too early"])) == 1);
         Assert.Contains("was not acquired within --timeout. The command was not run", Said, StringComparison.Ordinal);
         Assert.DoesNotContain("too early", Said, StringComparison.Ordinal);
@@ -163,7 +165,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData("echo $$ >worker; kill -s KILL $PPID; exec sleep 600")]
     public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script)
     {
-        // The command sends the kill itself: no other process could be as early.
+        // The command sends the kill itself, because no other process could do it as early.
         Process holder = Shell($"{FindHolder}; {script}");
         await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited));
 
@@ -235,7 +237,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Fact]
     public async Task The_command_gets_the_callers_open_files_and_no_others()
     {
-        // One caller lists both, for a process may inherit whatever another thread of the test host has open as it starts.
+        // One caller lists both, because a process may inherit whatever another thread of the test host has open as it starts.
         Write("list.sh", "ls /proc/$$/fd; true");
         Process caller = Start(["sh", "-c", "exec 7</dev/null; sh list.sh; echo locked; \"$@\" sh list.sh", "sh", .. Lock()]);
 
@@ -320,7 +322,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await TypeAsync(terminal, "echoed\n", until: "began");
         Assert.Matches("echoed\r?\nread echoed.", Said);
 
-        // A Ctrl+C in the moment of the command's start may come twice. That moment is over once the holder has passed a signal on.
+        // A Ctrl+C just as the command starts may arrive twice. That window is over once the holder has forwarded a signal.
         await SignalAsync("USR2", IdOf("holder"));
         await UntilSaidAsync("got USR2");
         await TypeAsync(terminal, "\u0003", until: "^C");
@@ -328,7 +330,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await UntilSaidAsync("got USR1");
         Assert.Single(File.ReadAllLines(PathOf("interrupts")));
 
-        // This one has not come from the keyboard.
+        // This SIGINT does not come from the keyboard, so the holder must forward it.
         await SignalAsync("INT", IdOf("holder"));
         await RealCluster.UntilAsync(() => Task.FromResult(File.ReadAllLines(PathOf("interrupts")).Length == 2));
         Write("end", "");
@@ -408,7 +410,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.Equal(0, kill.ExitCode);
     }
 
-    /// <summary>It waits for the end of the output too, which every process of the job holds open.</summary>
+    /// <summary>Waits for the exit, and also for the end of the output, which every process of the job holds open.</summary>
     private async Task<int> ExitCodeAsync(Process process)
     {
         await Task.WhenAll(process.WaitForExitAsync(), _started[process]).WaitAsync(RealCluster.Patience);
@@ -419,7 +421,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
     private Process Shell(string script) => Start([.. Lock(), "sh", "-c", script]);
 
-    /// <summary>A test host ignores SIGPIPE, and in the background SIGINT and SIGQUIT.</summary>
+    /// <summary>Starts a process with default signal handling. A test host ignores SIGPIPE, and in the background also SIGINT and SIGQUIT.</summary>
     private Process Start(string[] command)
     {
         Process process = Process.Start(new ProcessStartInfo("env", ["--default-signal", .. command])
@@ -467,7 +469,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
     private int IdOf(string file) => int.Parse(File.ReadAllText(PathOf(file)), CultureInfo.InvariantCulture);
 
-    /// <summary>Of the process whose id is in the file, as ps shows it; null: it has ended.</summary>
+    /// <summary>Returns the state, as ps shows it, of the process whose id is in the file, or null if the process has ended.</summary>
     private char? StateOf(string file)
     {
         int id = IdOf(file);

@@ -11,7 +11,7 @@ using DEngine.Server.Tests.Access;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary><c>dengine machine show</c>, <c>log</c>, <c>call</c> and the orders about handlers, at embedded nodes.</summary>
+/// <summary><c>dengine machine show</c>, <c>log</c>, <c>call</c> and the admin requests about handlers, at embedded nodes.</summary>
 public sealed class MachineInspectionTests
 {
     private const string Escape = "\u001b[2J";
@@ -198,7 +198,7 @@ public sealed class MachineInspectionTests
         Assert.Equal("1", await RunAsync($"{proxy.LocalEndpoint},{cluster.Endpoints[0]}", 0, call));
         Assert.Equal(2, (await cluster[1].GetRecentCommandsAsync("shop")).Count);
 
-        // With no other endpoint, the message has the key for a repeat by hand.
+        // With no other endpoint, the message gives the idempotency key for a manual retry.
         Session lost = await MachineAsync($"{proxy.LocalEndpoint}", [.. call, "--timeout", "3"]);
         Assert.Equal(3, lost.ExitCode);
         string key = Regex.Match(lost.Error, @"--idempotency-key '(\w+)'").Groups[1].Value;
@@ -271,7 +271,7 @@ public sealed class MachineInspectionTests
 
     private static string[] AdviceIn(string shown) => Regex.Match(shown, @"dengine machine ([^\r\n]+)").Groups[1].Value.Split(' ');
 
-    /// <summary>Passes requests on to a node, and hangs up when the answer to a POST comes.</summary>
+    /// <summary>Forwards requests to a node, and closes the connection when the response to a POST arrives.</summary>
     private static async Task LoseAnswersAsync(TcpListener proxy, IPEndPoint node, CancellationToken cancellationToken)
     {
         while (true) _ = RelayAsync(await proxy.AcceptTcpClientAsync(cancellationToken));

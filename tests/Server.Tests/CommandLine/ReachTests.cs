@@ -8,7 +8,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>Nodes are reached at the addresses that people write, and a command that cannot reach one says why.</summary>
+/// <summary>Nodes are reachable at the addresses that people write, and a command that cannot reach one reports why.</summary>
 public sealed class ReachTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class ReachTests
             string wildcard = cluster.Addresses[follower - 1].Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal);
             Session got = await Session.Run("get", "k", "--endpoints", wildcard);
 
-            // As through a tunnel: the follower is all that this caller talks to.
+            // This caller talks only to the follower, as it would through a tunnel.
             using HttpRequestMessage upgrade = new(HttpMethod.Post, $"http://{cluster.Addresses[follower - 1]}/upgrade") { Content = new StringContent("{}") };
             upgrade.Headers.Add("DEngine-Relay", "leader");
             using HttpResponseMessage relayed = await http.SendAsync(upgrade);
@@ -43,7 +43,7 @@ public sealed class ReachTests
         using CancellationTokenSource done = new();
         Task serving = AnswerAsFollowerAsync(follower, $"{closed.LocalEndPoint}", done.Token);
 
-        // A starved machine may use the whole time up before the leader is tried.
+        // On a starved machine the timeout may expire before the leader is tried.
         await RealCluster.UntilAsync(async () => (await Session.Run("upgrade", "--endpoints", $"{follower.LocalEndpoint}", "--timeout", "0.7")).Error
             .Contains($"only the leader can handle this request, and the leader at {closed.LocalEndPoint} refused the connection", StringComparison.Ordinal));
         await done.CancelAsync();
@@ -107,7 +107,7 @@ public sealed class ReachTests
     private static bool IsOwn(IPAddress address) => NetworkInterface.GetAllNetworkInterfaces()
         .Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
 
-    /// <summary>A ready node that passes nothing on, as one of an older release.</summary>
+    /// <summary>Acts as a ready follower that does not relay requests, like one of an older release.</summary>
     private static async Task AnswerAsFollowerAsync(TcpListener listener, string leader, CancellationToken cancellationToken)
     {
         string body = $$$"""{"error":"conflict","message":"ask the leader","leader":{"id":2,"address":"{{{leader}}}"}}""";

@@ -209,7 +209,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
 
     private Task<Session> Run(params string[] arguments) => Session.RunWith(arguments, Address);
 
-    /// <summary>Lets something happen before the answer is typed.</summary>
+    /// <summary>Runs an action before the confirmation is typed.</summary>
     private sealed class Keyboard(string answer, Func<Task> meanwhile) : MemoryStream(Encoding.UTF8.GetBytes(answer))
     {
         public override int Read(byte[] buffer, int offset, int count)

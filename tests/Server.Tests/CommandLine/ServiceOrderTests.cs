@@ -132,7 +132,7 @@ public sealed class ServiceOrderTests
         Assert.Contains("an older release, or a monitoring port", await RunAsync($"127.0.0.1:{port}", 2, "retry", Name, "--all"), StringComparison.Ordinal);
     }
 
-    /// <returns>Its output, and then its errors.</returns>
+    /// <returns>The command's standard output, followed by its standard error.</returns>
     private static async Task<string> RunAsync(string endpoints, int exitCode, params string[] words)
     {
         Session session = await Session.RunWith(["machine", .. words, "--timeout", "60"], endpoints);

@@ -4,12 +4,12 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>What one command said.</summary>
+/// <summary>The exit code and output of one command.</summary>
 internal sealed record Session(int ExitCode, string Out, string Error)
 {
     public static Task<Session> Run(params string[] arguments) => RunWith(arguments, endpoints: null);
 
-    /// <summary>Runs with DENGINE_ENDPOINTS set, and perhaps as at a terminal.</summary>
+    /// <summary>Runs a command with DENGINE_ENDPOINTS set, optionally as if at a terminal.</summary>
     public static async Task<Session> RunWith(string[] arguments, string? endpoints, bool isScreen = false, byte[]? input = null)
     {
         if (RealNode.IsNative && !isScreen) return await RunProgramAsync(arguments, endpoints, input ?? []);
@@ -24,7 +24,7 @@ internal sealed record Session(int ExitCode, string Out, string Error)
         return new Session(exitCode, output.ToString(), error.ToString());
     }
 
-    /// <summary>Only the native file itself shows what its compiler has left out. It starts fast enough for that.</summary>
+    /// <summary>Runs the native executable, because only it shows what its compiler has trimmed. It starts fast enough for that.</summary>
     private static async Task<Session> RunProgramAsync(string[] arguments, string? endpoints, byte[] input)
     {
         ProcessStartInfo start = new(RealNode.Executable, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };

@@ -33,7 +33,7 @@ internal sealed class Till
         },
     };
 
-    /// <summary>Until then every timer and every result throws. It stands for a release, so no node may be applying one meanwhile.</summary>
+    /// <summary>Stops timers and results from throwing. This simulates a new release, so no node may be applying one meanwhile.</summary>
     public void Mend() => _isMended = true;
 
     internal sealed record Pay(string Key, Bank Bank) : ICommand<bool>;

@@ -5,7 +5,7 @@ using static DEngine.Server.Tests.Faces.Cases;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary><c>dengine top</c>. It forgets after ten seconds, so each case repeats its requests until it has seen them.</summary>
+/// <summary><c>dengine top</c>. It covers only the last ten seconds, so each test repeats its requests until they show up.</summary>
 public sealed class TopCommandTests
 {
     [Theory]

@@ -8,7 +8,7 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>What <c>dengine top</c> makes of one second's samples at one node.</summary>
+/// <summary>How <c>dengine top</c> presents one second's samples from one node.</summary>
 public sealed class TopTextTests
 {
     private readonly LoadWindow _window = new(TimeSpan.FromSeconds(1), IsEstimate: false, [], [], [], []);

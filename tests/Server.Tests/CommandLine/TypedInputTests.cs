@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Http;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>What people type gives the clean result or names the mistake, and what they store stays text on a screen.</summary>
+/// <summary>Typed input either works as intended or gets an error that names the mistake. Stored data is escaped on a terminal.</summary>
 public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
 {
     private string Address => $"127.0.0.1:{node.Port}";

@@ -21,7 +21,7 @@ public sealed class UpgradeCommandTests
         Assert.Equal(0, (await UntilUpgradeSaysAsync(cluster, "\"held_back_by\":[]", "--json")).ExitCode);
     }
 
-    /// <summary>Asks again while the leader has not heard a restarted member yet.</summary>
+    /// <summary>Retries while the leader has not yet heard from a restarted member.</summary>
     private static async Task<Session> UntilUpgradeSaysAsync(EmbeddedTestCluster cluster, string text, params string[] options)
     {
         Session? last = null;

@@ -40,7 +40,7 @@ public sealed class WrongUseTests : IDisposable
         Assert.DoesNotContain("   at ", session.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>The node that was named first is down: the next one used to give its entries up in its place.</summary>
+    /// <summary>The first endpoint is down. The next node used to discard its own entries instead.</summary>
     [Fact]
     public async Task An_order_that_cannot_be_taken_back_goes_to_one_node_that_is_named()
     {

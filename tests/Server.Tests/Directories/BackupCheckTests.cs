@@ -10,7 +10,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Directories;
 
-/// <summary>A backup meets the same checks, whichever command or method takes it.</summary>
+/// <summary>A backup gets the same checks, whichever command or method reads it.</summary>
 public sealed class BackupCheckTests : IDisposable
 {
     private readonly ScratchDirectory _root = new();
@@ -115,7 +115,7 @@ public sealed class BackupCheckTests : IDisposable
         await engine.WriteSnapshotAsync(file);
     }
 
-    /// <returns>What it has logged.</returns>
+    /// <returns>The lines that the restore has logged.</returns>
     private async Task<string[]> RestoreAsync(string root, EngineServices? services = null)
     {
         await using FileStream file = File.OpenRead(Backup);

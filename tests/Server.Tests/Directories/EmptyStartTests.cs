@@ -37,7 +37,7 @@ public sealed class EmptyStartTests : IDisposable
             "1.before-recover/identity", "2/identity", "monday.backup");
         await using (EmbeddedEngine first = await EmbeddedEngine.StartInDirectoryAsync(_root.Path)) _ = await first.Client.PutAsync("key", "value");
 
-        // Nothing beside a node's own data stops it.
+        // Once a node has its own data, other files do not keep it from starting.
         Put("1/monday.backup", "1/member/snap/db");
         await using EmbeddedEngine second = await EmbeddedEngine.StartInDirectoryAsync(_root.Path);
         Assert.NotNull(await second.Client.GetAsync("key"));

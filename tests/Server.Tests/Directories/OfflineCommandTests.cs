@@ -213,7 +213,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         return (await process.WaitForExitAsync(), process.Said);
     }
 
-    /// <returns>False: the command has ended before it made that many such calls.</returns>
+    /// <returns>False if the command ended before it made that many such system calls.</returns>
     private static async Task<bool> IsKilledAtAsync(string call, int ordinal, params string[] command) =>
         (await RunAsync(["strace", "-f", "-o", "/dev/null", "-e", $"trace=/^{call}", "-e", $"inject=/^{call}:signal=KILL:when={ordinal}", RealNode.Executable, .. command])).ExitCode != 0;
 

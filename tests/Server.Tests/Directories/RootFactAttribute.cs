@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Directories;
 
-/// <summary>A test that hands files to another user: skipped, with a line that says so, unless it runs as root on Linux.</summary>
+/// <summary>A test that changes the owner of files. It is skipped, with a message, unless it runs as root on Linux.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RootFactAttribute : FactAttribute
 {

@@ -2,7 +2,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Directories;
 
-/// <summary>The ways out on a volume that cannot hold the data twice.</summary>
+/// <summary>Restore and recovery on a volume that cannot hold the data twice.</summary>
 public sealed class ShortVolumeTests : IDisposable
 {
     private const int VolumeMegabytes = 64, Values = 40;

@@ -9,7 +9,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Server.Tests.Archives;
 
-/// <summary>A reader of an archive that is far away, or is away for a while.</summary>
+/// <summary>Reading an archive that is slow or temporarily unavailable.</summary>
 public sealed class ArchiveReaderTests
 {
     private static readonly EngineServices Services = new EngineServices().WithS3();
@@ -82,7 +82,7 @@ public sealed class ArchiveReaderTests
         }
     }
 
-    /// <summary>Each file has its number, and the last is missing. All but the first ones wait for <see cref="Answers"/>.</summary>
+    /// <summary>Each file contains its number, and the last is missing. All but the first few wait for <see cref="Answers"/>.</summary>
     private sealed class SlowPlace(List<string> files, int quick) : IArchive
     {
         public ConcurrentQueue<string> Opened { get; } = [];

@@ -190,7 +190,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     [Fact]
     public async Task A_new_node_with_a_key_writes_nothing_while_its_cluster_is_below_level_0_5()
     {
-        // A leader that stops first archives what it may.
+        // Before it stops, a leader archives whatever it is allowed to.
         await StartAsync(Keys, FeatureLevel.Fourth);
         await _engine!.Client.PutAsync("key", Secret);
         await StopAsync();
@@ -226,7 +226,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         _engine = null;
     }
 
-    /// <returns>Its revision, when that is in the archive.</returns>
+    /// <returns>The write's revision, once it is in the archive.</returns>
     private async Task<long> PutAsync(string value)
     {
         long revision = await _engine!.Client.PutAsync("key", value);

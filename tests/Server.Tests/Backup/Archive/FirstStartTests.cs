@@ -4,7 +4,7 @@ using DEngine.Server.Tests.Storage;
 
 namespace DEngine.Server.Tests.Archives;
 
-/// <summary>A cluster is built again, and only its archive is left.</summary>
+/// <summary>A cluster is rebuilt, and only its archive is left.</summary>
 public sealed class FirstStartTests : IDisposable
 {
     private static readonly string[] AsInChart = ["env", "DENGINE_FIRST_START=strict"];

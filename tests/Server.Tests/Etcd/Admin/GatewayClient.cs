@@ -4,7 +4,7 @@ using DEngine.Server.Tests.Http;
 
 namespace DEngine.Server.Tests.Etcd.Admin;
 
-/// <summary>Speaks to the JSON gateway of a node. JSON is written with single quotes.</summary>
+/// <summary>A client for a node's JSON gateway. JSON is written with single quotes.</summary>
 internal sealed class GatewayClient(string address) : IDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -25,7 +25,7 @@ internal sealed class GatewayClient(string address) : IDisposable
         return await Answer.Of(response);
     }
 
-    /// <summary>The answer of a call that has to succeed.</summary>
+    /// <summary>Makes a call that must succeed, and returns its response.</summary>
     public async Task<JsonElement> CallAsync(string path, string json = "")
     {
         Answer answer = await PostAsync($"/v3/{path}", json);
@@ -36,7 +36,7 @@ internal sealed class GatewayClient(string address) : IDisposable
     /// <summary>The text of a call's error.</summary>
     public async Task<string> RefusalAsync(string path, string json) => (await PostAsync($"/v3/{path}", json)).Field("error").GetString()!;
 
-    /// <summary>Completes with the headers of the answer.</summary>
+    /// <summary>Sends a request, and completes when the response headers arrive.</summary>
     public async Task<HttpResponseMessage> OpenAsync(string path, string json)
     {
         using HttpRequestMessage request = new(HttpMethod.Post, path) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(json.Replace('\'', '"'))) };

@@ -42,7 +42,7 @@ public sealed class ImportTests : IDisposable
                 (Convert.ToBase64String(key.Key.Span), Convert.ToBase64String(key.Value.Span), key.CreateRevision, key.Revision, key.Version, key.Lease)).ToArrayAsync());
         Assert.Equal([(-7L, 600.0), (8L, 900.0)], await store.ListLeasesAsync().Select(lease => (lease.Id, lease.TimeToLive.TotalSeconds)).ToArrayAsync());
 
-        // A watcher that has seen all of etcd goes on. One that lacks its last change must not miss it unawares.
+        // A watcher that has seen all of etcd's changes continues. One that lacks the last change must not miss it silently.
         Assert.True(await store.RevokeLeaseAsync(-7));
         WatchBatch next = await store.WatchAsync(KeyRange.All, new() { FromRevision = revision + 1 }).FirstAsync();
         Assert.Equal((true, KeyEventType.Delete, "\0"), (next.Revision > revision, next.Events[0].Type, Assert.Single(next.Events).Entry.KeyText));

@@ -7,7 +7,7 @@ using PermissionType = DEngine.Etcd.Rpc.Permission.Types.Type;
 
 namespace DEngine.Server.Tests.Etcd.Admin;
 
-/// <summary>What an import does with etcd's users and roles. Unless a test says otherwise, a node with etcd's API stands in for etcd.</summary>
+/// <summary>What an import does with etcd's users and roles. By default, a node with etcd's API stands in for etcd.</summary>
 public sealed class ImportedLoginTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
@@ -21,7 +21,10 @@ public sealed class ImportedLoginTests : IDisposable
         await ArrivesClosedAsync(etcd.Endpoints[0]);
     }
 
-    /// <summary>etcd 3.4 cannot be asked whether logins are on. And its revision does not count changes of users, so here it has more users than revisions.</summary>
+    /// <summary>
+    /// etcd 3.4 cannot be asked whether authentication is enabled. Its revision does not count changes to users, so here it has more users
+    /// than revisions.
+    /// </summary>
     [FactWith("etcd")]
     public async Task So_they_do_from_a_real_etcd()
     {
@@ -114,13 +117,13 @@ public sealed class ImportedLoginTests : IDisposable
         Assert.Equal((2, 2), (await GetAsync(engine), await GetAsync(engine, "--user", "worker:worker-pw")));
         Assert.Equal(0, await GetAsync(engine, "--user", "root:root-pw"));
 
-        // With a new password a user has exactly its old rights.
+        // With a new password, a user has exactly its old permissions.
         await engine.Client.Auth.ChangePasswordAsync("worker", "new");
         Assert.Equal(0, await GetAsync(engine, "--user", "worker:new"));
         foreach ((int exitCode, string command) in new[] { (0, "put jobs/2 v"), (0, "put log v"), (2, "get log"), (2, "put log2 v"), (2, "put jobs0 v") })
             Assert.Equal((exitCode, command), ((await RunAsync(engine, [.. command.Split(' '), "--user", "worker:new"])).ExitCode, command));
 
-        // A watcher that has seen etcd's last change goes on without a gap.
+        // A watcher that has seen etcd's last change continues without a gap.
         long last = (await engine.Client.ScanAllAsync(KeyRange.Key("jobs/1")).SingleAsync()).Revision;
         Assert.Equal("jobs/2", (await engine.Client.WatchAsync(KeyRange.All, new() { FromRevision = last + 1 }).FirstAsync()).Events[0].Entry.KeyText);
     }

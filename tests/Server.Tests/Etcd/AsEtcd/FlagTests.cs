@@ -8,7 +8,7 @@ using DEngine.Server.Tests.Etcd.Support;
 
 namespace DEngine.Server.Tests.Etcd.AsEtcd;
 
-/// <summary>What becomes of etcd's flags and variables. Nothing is started.</summary>
+/// <summary>How etcd's flags and environment variables are translated. No node is started.</summary>
 public sealed partial class FlagTests : IDisposable
 {
     private const string Tls = "--cert-file=c --key-file=k --trusted-ca-file=a --client-cert-auth";

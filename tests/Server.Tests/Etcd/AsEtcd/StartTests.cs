@@ -11,7 +11,7 @@ using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
 
 namespace DEngine.Server.Tests.Etcd.AsEtcd;
 
-/// <summary>The program under the name etcd, started as the tools do that start etcd.</summary>
+/// <summary>The server under the name etcd, started the way that tools start etcd.</summary>
 public sealed class StartTests : IDisposable
 {
     private const string Key = "{'key':'a2V5'}";
@@ -46,7 +46,7 @@ public sealed class StartTests : IDisposable
             "--listen-peer-urls=http://localhost:0", "--unsafe-no-fsync=true"]);
     }
 
-    /// <summary>They send their first request as soon as the socket takes a connection.</summary>
+    /// <summary>Kubernetes' tests send their first request as soon as the socket accepts a connection.</summary>
     [Fact]
     public async Task It_starts_as_the_tests_of_Kubernetes_start_it_also_over_the_socket_of_a_killed_one()
     {
@@ -111,7 +111,9 @@ public sealed class StartTests : IDisposable
         Assert.Equal(0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
     }
 
-    /// <summary>Common tools issue certificates with both usages to etcd's users. In a cluster that marks a member, which may speak for others.</summary>
+    /// <summary>
+    /// Common tools issue certificates with both usages to etcd's users. In a cluster that marks a member, which may act for others.
+    /// </summary>
     [Fact]
     public async Task A_certificate_with_both_usages_cannot_speak_for_root()
     {
@@ -143,7 +145,7 @@ public sealed class StartTests : IDisposable
         }
     }
 
-    /// <summary>A peer needs no login, and etcd's clients' port lets none in.</summary>
+    /// <summary>A peer needs no authentication, and etcd's client port admits no peers.</summary>
     [Fact]
     public async Task No_node_can_join_it()
     {

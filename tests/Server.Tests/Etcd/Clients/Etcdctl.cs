@@ -4,13 +4,13 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Etcd.Clients;
 
-/// <summary>etcdctl with these endpoints. A command is its words, divided by spaces.</summary>
+/// <summary>Runs etcdctl with these endpoints. A command is a string of arguments that are separated by spaces.</summary>
 internal sealed class Etcdctl(params IEnumerable<string> endpoints)
 {
     public Tool Start(string command) =>
         new(Programs.Find("etcdctl")!, [$"--endpoints={string.Join(',', endpoints)}", "--dial-timeout=60s", "--command-timeout=60s", .. command.Split(' ')]);
 
-    /// <returns>What it has printed, with a space for each run of line ends.</returns>
+    /// <returns>The output, with a space for each run of line ends.</returns>
     public async Task<string> RunAsync(string command, string input = "")
     {
         using Tool tool = Start(command);
@@ -19,7 +19,7 @@ internal sealed class Etcdctl(params IEnumerable<string> endpoints)
         return OneLine(tool.Out);
     }
 
-    /// <summary>The same for a command that is refused until a node has started or caught up.</summary>
+    /// <summary>Retries a command that is rejected until a node has started or caught up, and returns its output.</summary>
     public async Task<string> RepeatAsync(string command)
     {
         for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; ; await Task.Delay(200))
@@ -32,7 +32,7 @@ internal sealed class Etcdctl(params IEnumerable<string> endpoints)
 
     public async Task<JsonElement> JsonAsync(string command) => JsonDocument.Parse(await RunAsync($"{command} -w json")).RootElement;
 
-    /// <returns>The error that it has printed.</returns>
+    /// <returns>The error that etcdctl has printed.</returns>
     public async Task<string> FailAsync(string command)
     {
         using Tool tool = Start(command);
@@ -47,7 +47,7 @@ internal sealed class Etcdctl(params IEnumerable<string> endpoints)
     /// <returns>The lease's id, in hexadecimal.</returns>
     public async Task<string> GrantAsync(int seconds) => (await RunAsync($"lease grant {seconds}")).Split(' ')[1];
 
-    /// <summary>Of the one endpoint, in hexadecimal.</summary>
+    /// <summary>Returns the member id of the only endpoint, in hexadecimal.</summary>
     public async Task<string> MemberIdAsync() => (await RunAsync("endpoint status")).Split(", ")[1];
 
     public static string OneLine(string text) => string.Join(' ', text.Split('\n', StringSplitOptions.RemoveEmptyEntries));

@@ -12,10 +12,10 @@ internal sealed class Informer(GrpcChannel[] nodes, int node, long listed)
 
     private long _revision = listed;
 
-    /// <summary>Every event up to this revision has come.</summary>
+    /// <summary>Every event up to this revision has arrived.</summary>
     public long Revision => Volatile.Read(ref _revision);
 
-    /// <summary>To be read when the run has ended.</summary>
+    /// <summary>The received events. Read them only after the run has ended.</summary>
     public List<Mvccpb.Event> Events { get; } = [];
 
     public int Resumptions { get; private set; }

@@ -131,7 +131,9 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         else if (!deletes) _refused.Enqueue(value);
     }
 
-    /// <summary>To the revision that all informers have: they must not be ended, and the events after it need their previous values.</summary>
+    /// <summary>
+    /// Compacts to a revision that all informers have reached. Their watches must survive, and later events need their previous values.
+    /// </summary>
     private async Task CompactAsync(GrpcChannel node, long revision)
     {
         KV.KVClient client = new(node);

@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace DEngine.Server.Tests.Etcd.Clients;
 
-/// <summary>Each library holds a watch, a lease and a lock while the leader is killed, and goes on with them.</summary>
+/// <summary>Each library holds a watch, a lease and a lock while the leader is killed, and keeps using them afterwards.</summary>
 [Trait("Size", "Long")]
 public sealed class LibraryTests
 {
@@ -25,7 +25,7 @@ public sealed class LibraryTests
     {
         using TestedCluster cluster = await TestedCluster.StartAsync(3);
 
-        // The library connects to the first endpoint that answers.
+        // The library connects to the first endpoint that responds.
         int leader = await cluster.LeaderAsync();
         string endpoints = string.Join(',', cluster.Addresses.OrderBy(address => address != cluster.Addresses[leader - 1]).Select(address => $"http://{address}"));
         using EtcdClient client = new(endpoints, configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure);

@@ -10,7 +10,7 @@ internal sealed class PatroniCluster : IDisposable
 {
     public const int TimeToLiveSeconds = 30;
 
-    /// <summary>PostgreSQL refuses to run as root.</summary>
+    /// <summary>The user that runs PostgreSQL if the test runs as root, which PostgreSQL does not allow.</summary>
     private static readonly string? User = Environment.IsPrivilegedProcess ? "postgres" : null;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-patroni-");
@@ -41,7 +41,7 @@ internal sealed class PatroniCluster : IDisposable
         return await psql.EndAsync() == 0 ? psql.Out.Trim() : null;
     }
 
-    /// <summary>As if its machine had lost power. The server is no child of its agent.</summary>
+    /// <summary>Kills a node as if its machine had lost power. The server is not a child of its agent, so it is killed separately.</summary>
     public void Kill(int node)
     {
         _agents[node].Kill();
@@ -49,7 +49,7 @@ internal sealed class PatroniCluster : IDisposable
         if (!File.Exists(file)) return;
         try
         {
-            // QUIT ends the server at once, and frees its shared memory.
+            // QUIT ends the server immediately, and frees its shared memory.
             using Process server = Process.GetProcessById(Math.Abs(int.Parse(File.ReadLines(file).First(), CultureInfo.InvariantCulture)));
             using Process kill = Process.Start("kill", ["-QUIT", $"{server.Id}"]);
             SpinWait.SpinUntil(() => !File.Exists(file), TimeSpan.FromSeconds(20));

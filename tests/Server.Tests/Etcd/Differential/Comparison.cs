@@ -7,7 +7,7 @@ using static Etcdserverpb.WatchCreateRequest.Types;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Sends the requests of one seed to two fresh stores, and collects where their answers differ.</summary>
+/// <summary>Sends the requests of one seed to two fresh stores, and collects the differences between their responses.</summary>
 internal sealed class Comparison : IDisposable
 {
     private readonly Connection _etcd, _ours;
@@ -40,7 +40,7 @@ internal sealed class Comparison : IDisposable
                 IMessage request = _requests.Next();
                 if (request is TxnRequest transaction && Differences.HasOverlookedOverlap(transaction)) continue;
 
-                // A watch that is behind a compaction ends, so how far each has come must not be left to chance.
+                // A watch that is behind a compaction ends, so the progress of each watch must not be left to chance.
                 if (request is CompactionRequest) await PrepareCompactionAsync();
                 await AskAsync(request);
             }
@@ -63,7 +63,7 @@ internal sealed class Comparison : IDisposable
 
     private static string Shorten(string text) => text.Length <= 2500 ? text : text[..2500] + " ...";
 
-    /// <summary>Sorts what has no order, and replaces what no two clusters share. A field that is missing stays missing.</summary>
+    /// <summary>Sorts unordered lists, and replaces the values that differ between any two clusters. A missing field stays missing.</summary>
     private static JsonNode? Normalize(JsonNode? node, string name, Func<long, long?> revisionOf) => node switch
     {
         JsonObject fields => new JsonObject(fields.OrderBy(field => field.Key, StringComparer.Ordinal).Select(field => KeyValuePair.Create(
@@ -172,7 +172,9 @@ internal sealed class Comparison : IDisposable
         }
     }
 
-    /// <summary>Ends with a change that every watch must report: when that has come, no earlier event is on its way.</summary>
+    /// <summary>
+    /// Compares the watches' events. It first makes a change that every watch must report, after which no earlier event is in flight.
+    /// </summary>
     private async Task CompareEventsAsync()
     {
         ByteString[] keys =

@@ -12,7 +12,8 @@ using Grpc.Net.Client;
 namespace DEngine.Server.Tests.Etcd.Differential;
 
 /// <summary>
-/// Sends requests to one node, and gives each answer or error as JSON. The message types are dotnet-etcd's, so that a wrong field number of ours shows.
+/// Sends requests to one node, and returns each response or error as JSON. The message types are dotnet-etcd's, so that a wrong field number in
+/// DEngine's is detected.
 /// </summary>
 internal abstract class Connection : IDisposable
 {
@@ -66,7 +67,7 @@ internal sealed class GrpcConnection(string address) : Connection
     public override void Dispose() => _channel.Dispose();
 }
 
-/// <summary>The gateway's answers are compared as they come, so that the spelling of names and numbers counts.</summary>
+/// <summary>The gateway's responses are compared as received, so that the spelling of names and numbers counts.</summary>
 internal sealed class JsonConnection(string address) : Connection
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = new($"http://{address}/v3/") };
@@ -79,7 +80,7 @@ internal sealed class JsonConnection(string address) : Connection
         return answer;
     }
 
-    /// <summary>Sends the first request only: etcd's gateway stops reading a body when it begins to answer.</summary>
+    /// <summary>Sends only the first request, because etcd's gateway stops reading a body when it begins to respond.</summary>
     public override async IAsyncEnumerable<JsonObject> WatchAsync(
         IAsyncEnumerable<WatchRequest> requests, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -5,16 +5,16 @@ using static Etcdserverpb.RangeRequest.Types;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Where DEngine differs from etcd on purpose, beside its revisions. docs/reference/etcd-differences.md lists the same.</summary>
+/// <summary>Where DEngine differs from etcd on purpose, apart from its revisions. docs/reference/etcd-differences.md lists the same.</summary>
 internal static class Differences
 {
-    /// <summary>The request to which etcd gives the answer that DEngine should give to this one.</summary>
+    /// <summary>Returns a request to which etcd responds as DEngine should respond to the given one.</summary>
     public static IMessage ForEtcd(IMessage request)
     {
         IMessage copy = request.Descriptor.Parser.ParseFrom(request.ToByteString());
         RequestOp[] operations = copy is TxnRequest transaction ? [.. OperationsOf(transaction)] : [];
 
-        // Without an order, etcd cuts to the limit before it sorts. DEngine sorts first.
+        // Without a sort order, etcd applies the limit before it sorts. DEngine sorts first.
         foreach (RangeRequest range in operations.Select(operation => operation.RequestRange).Append(copy).OfType<RangeRequest>())
         {
             if (range is { SortOrder: SortOrder.None, SortTarget: not SortTarget.Key }) range.SortOrder = SortOrder.Ascend;
@@ -26,14 +26,15 @@ internal static class Differences
         // A new DEngine store counts as compacted to revision 1, and a new etcd to -1.
         if (copy is CompactionRequest { Revision: 0 or 1 } compaction) compaction.Revision = -1;
 
-        // etcd overlooks that a deletion without an end covers a put of the same branch. DEngine refuses that like any other overlap.
+        // etcd overlooks that a deletion without an end covers a put of the same branch. DEngine rejects that like any other overlap.
         foreach (DeleteRangeRequest delete in operations.Select(operation => operation.RequestDeleteRange).OfType<DeleteRangeRequest>())
             delete.RangeEnd = EndOf(delete);
         return copy;
     }
 
     /// <summary>
-    /// etcd overlooks a nested put that a later nested transaction deletes, and DEngine refuses it. No request makes etcd do the same, so none is sent.
+    /// etcd overlooks a nested put that a later nested transaction deletes, and DEngine rejects it. No request makes etcd do the same, so none
+    /// is sent.
     /// </summary>
     public static bool HasOverlookedOverlap(TxnRequest transaction) => new[] { transaction.Success, transaction.Failure }.Any(branch =>
     {
@@ -42,7 +43,7 @@ internal static class Differences
             OperationsOf(earlier.Item).Any(put => nested.Skip(earlier.Index + 1).SelectMany(OperationsOf).Any(delete => Covers(delete, put))));
     });
 
-    /// <summary>Whether both refuse a request that can have two mistakes, and DEngine names the other one.</summary>
+    /// <summary>Whether both stores reject a request that can have two mistakes, and DEngine names the other one.</summary>
     public static bool NamesOtherMistake(IMessage request, string? theirs, string? ours)
     {
         const string NoLease = "etcdserver: requested lease not found", NoKey = "etcdserver: key not found";
@@ -58,10 +59,10 @@ internal static class Differences
         };
     }
 
-    /// <summary>Changes etcd's answer into the one that DEngine should give.</summary>
+    /// <summary>Changes etcd's response into the one that DEngine should return.</summary>
     public static void Adjust(JsonObject answer)
     {
-        // FailedPrecondition is 412 as in etcd 3.4. Later ones say 400.
+        // FailedPrecondition is 412, as in etcd 3.4. Later versions return 400.
         if ((int?)answer["code"] == 9 && (int?)answer["http_status"] == 400) answer["http_status"] = 412;
     }
 

@@ -4,10 +4,12 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Seeded requests go to a real etcd and to DEngine. Whole answers and errors must agree, but for the <see cref="Differences"/>.</summary>
+/// <summary>
+/// Seeded requests go to a real etcd and to DEngine. Complete responses and errors must agree, except for the <see cref="Differences"/>.
+/// </summary>
 public sealed class DifferentialTests(ITestOutputHelper output)
 {
-    /// <summary>DENGINE_ETCD_SEEDS says how many. Every fourth goes through a follower of three nodes.</summary>
+    /// <summary>DENGINE_ETCD_SEEDS sets the number of seeds. Every fourth goes through a follower of three nodes.</summary>
     public static TheoryData<string, int, int> Seeds()
     {
         TheoryData<string, int, int> seeds = [];
@@ -44,7 +46,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         if (found.Count > 0)
             Assert.Fail($"{found.Count} answers differ. The shortest and the last:\n{string.Join('\n', found.OrderBy(text => text.Length).Take(12).Union(found.TakeLast(2)))}");
 
-        // A run in which nearly everything is refused would agree too.
+        // A run in which nearly everything is rejected would agree too.
         string[] needed = ["PutRequest: done", "RangeRequest: done", "TxnRequest: done", "Watch: events"];
         Assert.All(needed, outcome => Assert.InRange(comparison.Outcomes.GetValueOrDefault(outcome), steps / 20, int.MaxValue));
 

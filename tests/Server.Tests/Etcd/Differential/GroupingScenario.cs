@@ -32,7 +32,7 @@ internal sealed class GroupingScenario(Connection connection) : IDisposable
     public async Task<long> WriteAsync(params IEnumerable<RequestOp> operations) =>
         RevisionOf(await connection.CallAsync(new TxnRequest { Success = { operations } }));
 
-    /// <summary>Puts one key in so many revisions, which are sent concurrently so that they share commits.</summary>
+    /// <summary>Puts one key the given number of times. The puts are sent concurrently, so that they share commits.</summary>
     public async Task PutRepeatedlyAsync(string key, int times, int valueBytes = 1)
     {
         foreach (int[] together in Enumerable.Range(0, times).Chunk(50)) await Task.WhenAll(together.Select(_ => WriteAsync(Put(key, valueBytes))));
@@ -46,7 +46,7 @@ internal sealed class GroupingScenario(Connection connection) : IDisposable
         Assert.True(await _responses.MoveNextAsync() && _responses.Current["created"] is not null, "the watch was not created");
     }
 
-    /// <summary>Records responses until they have brought so many events.</summary>
+    /// <summary>Records responses until they have delivered the given number of events.</summary>
     public async Task ReadAsync(int events)
     {
         while (events > 0)

@@ -10,10 +10,10 @@ namespace DEngine.Server.Tests.Etcd.Differential;
 /// <summary>Requests with every option, valid or not, in etcd's revisions.</summary>
 internal sealed class RandomRequests(Random random, RevisionMap revisions)
 {
-    /// <summary>No run reaches this distance. A nearer future would come at different changes in the two stores.</summary>
+    /// <summary>A revision distance that no run reaches. The two stores would reach a nearer future revision at different changes.</summary>
     private const long Far = 1_000_000;
 
-    /// <summary>At most 12: etcd's sort keeps equal entries in the order of their keys only up to that many.</summary>
+    /// <summary>There are at most 12 keys, because etcd's sort keeps equal entries in key order only up to that many.</summary>
     private static readonly string[] Keys = ["\0", "a", "a\0", "a/1", "a/2", "a\xff", "b", "b/1", "c", "\x80", "\xff", "\xff\xff"];
 
     private static readonly string[] Values = ["", "0", "1", "10", "x", "\0", "\xff\xfe"];
@@ -133,7 +133,7 @@ internal sealed class RandomRequests(Random random, RevisionMap revisions)
         return compare;
     }
 
-    /// <summary>At, or just beyond, the limit of operations; or beyond that of bytes.</summary>
+    /// <summary>Creates a request that is at or just beyond the limit on operations, or beyond the limit on bytes.</summary>
     private IMessage Oversized() => random.Next(7) switch
     {
         0 => new PutRequest { Key = Key(), Value = ByteString.CopyFrom(new byte[1_700_000]) },

@@ -4,17 +4,17 @@ using Google.Protobuf.Reflection;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Our revision for each of etcd's. Theirs rise by 1 and ours by any step, so only their order can agree.</summary>
+/// <summary>Maps each etcd revision to DEngine's. etcd's rise by 1 and DEngine's by any step, so only their order can agree.</summary>
 internal sealed class RevisionMap
 {
     private readonly List<long> _ours = [0, 1];
 
-    /// <summary>In etcd's numbers.</summary>
+    /// <summary>The current revision, in etcd's numbering.</summary>
     public long Current => _ours.Count - 1;
 
     public static bool IsRevision(string field) => field.EndsWith("revision", StringComparison.Ordinal);
 
-    /// <summary>Takes the revisions of two answers to one request. False if only one of the stores has changed.</summary>
+    /// <summary>Records the revisions of the two responses to one request. Returns false if only one of the stores has changed.</summary>
     public bool TryAdvance(long theirs, long ours)
     {
         if (theirs <= Current) return ours <= _ours[^1];
@@ -25,10 +25,10 @@ internal sealed class RevisionMap
 
     public long ToOurs(long theirs) => theirs <= 0 ? theirs : theirs <= Current ? _ours[(int)theirs] : _ours[^1] + theirs - Current;
 
-    /// <summary>Null for a number that is no revision of ours.</summary>
+    /// <summary>Returns etcd's revision for one of DEngine's, or null if the number is not one of them.</summary>
     public long? ToTheirs(long ours) => _ours.BinarySearch(ours) is >= 0 and int theirs ? theirs : null;
 
-    /// <summary>A copy of a request, in our revisions.</summary>
+    /// <summary>Returns a copy of a request with DEngine's revisions.</summary>
     public T ToOurs<T>(T request)
         where T : IMessage
     {

@@ -5,8 +5,8 @@ using static Etcdserverpb.WatchCreateRequest.Types;
 namespace DEngine.Server.Tests.Etcd.Differential;
 
 /// <summary>
-/// Programs rely on how etcd groups events into responses: some read only the first event of a live response, and some take the first response of a watch
-/// from the past for the whole history. Each scenario runs on a real etcd and on DEngine, and both must send the same responses.
+/// Applications rely on how etcd groups events into responses. Some read only the first event of a live response, and some treat the first
+/// response of a watch from the past as the entire history. Each scenario runs on a real etcd and on DEngine, which must send the same responses.
 /// </summary>
 public sealed class WatchGroupingTests
 {

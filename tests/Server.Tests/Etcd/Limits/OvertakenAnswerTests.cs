@@ -8,7 +8,7 @@ using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
 
 namespace DEngine.Server.Tests.Etcd.Limits;
 
-/// <summary>Keys change and history is compacted while an answer is on its way, which has more entries than the node has room to keep.</summary>
+/// <summary>Keys change and history is compacted while a response is being sent that has more entries than the node can keep in memory.</summary>
 public sealed class OvertakenAnswerTests : IAsyncLifetime
 {
     private const int Keys = 40_000;
@@ -105,7 +105,7 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
         return _node;
     }
 
-    /// <summary>The same few keys again and again, so that one is replaced, deleted and made anew in every order.</summary>
+    /// <summary>Changes the same few keys repeatedly, so that a key is replaced, deleted and recreated in every order.</summary>
     private async Task ChangeAndCompactAsync()
     {
         for (int step = 0; step < 4; step++)

@@ -6,7 +6,7 @@ using static DEngine.Server.Tests.Etcd.Limits.RequestCostTests;
 
 namespace DEngine.Server.Tests.Etcd.Limits;
 
-/// <summary>A node asks for the login, then applies its limits, and only then parses.</summary>
+/// <summary>A node checks authentication, then applies its limits, and only then parses.</summary>
 public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private const string NoLogin = "etcdserver: user name is empty";
