@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Machines;
 public sealed class FullHeapTests
 {
     [Fact]
-    public Task Growth_is_refused_by_name_until_the_state_has_shrunk() => FillAndShrinkAsync(heapMiB: 64, new Change(Add: 20, Length: 2000));
+    public Task Growth_is_rejected_with_the_cause_until_the_state_has_shrunk() => FillAndShrinkAsync(heapMiB: 64, new Change(Add: 20, Length: 2000));
 
     [Theory]
     [Trait("Size", "Long")]
@@ -16,11 +16,11 @@ public sealed class FullHeapTests
     [InlineData(64, 1, 200_000)]
     [InlineData(512, 200, 2000)]
     [InlineData(512, 5000, 20)]
-    public Task The_refusal_comes_in_time_for_any_heap_and_size_of_item(int heapMiB, int items, int length) => FillAndShrinkAsync(heapMiB, new Change(items, length));
+    public Task Growth_is_rejected_in_time_for_any_heap_size_and_item_size(int heapMiB, int items, int length) => FillAndShrinkAsync(heapMiB, new Change(items, length));
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_small_state_machine_is_not_refused_for_memory_that_the_application_takes()
+    public async Task A_small_state_machine_is_not_limited_because_of_memory_that_the_application_uses()
     {
         await using var cluster = new EngineCluster(2) { StateMachines = { [Hoard.Name] = () => new Hoard() } };
         EmbeddedEngine leader = await cluster.StartNodeAsync(1);

@@ -70,7 +70,7 @@ public sealed class HaltTests
     }
 
     [Fact]
-    public async Task An_operator_who_has_chosen_the_state_of_a_dead_node_is_told_to_choose_again()
+    public async Task An_operator_who_adopts_the_state_of_a_dead_node_is_prompted_to_choose_another()
     {
         await using EngineCluster cluster = await StartAsync(3);
         await Say(cluster.Any, "random reply");
@@ -126,7 +126,7 @@ public sealed class HaltTests
     }
 
     [Fact]
-    public async Task Proposals_are_refused_once_a_halted_member_keeps_too_many()
+    public async Task Proposals_are_rejected_once_a_halted_member_retains_too_many_commands()
     {
         await using var cluster = new EngineCluster(3, options => options.Snapshot.MaxLogBytesBeforeSnapshot = 1 << 20) { StateMachines = { ["notes"] = () => new Notes() } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
@@ -145,7 +145,7 @@ public sealed class HaltTests
     }
 
     [Fact]
-    public async Task The_proposer_learns_what_a_command_has_thrown()
+    public async Task The_proposer_receives_the_exception_that_a_command_threw()
     {
         await using EngineCluster cluster = await StartAsync(1);
         var failed = await Assert.ThrowsAsync<ApplyFailedException>(() => Say(cluster.Any, "ordinary"));
@@ -154,7 +154,7 @@ public sealed class HaltTests
     }
 
     [Fact]
-    public async Task Below_the_second_feature_level_an_order_names_the_upgrade()
+    public async Task Below_the_second_feature_level_raising_a_version_fails_with_upgrade_required()
     {
         await using var cluster = new EngineCluster(1);
         var services = new EngineServices { StateMachines = { ["notes"] = () => new Notes() }, KnownLevel = FeatureLevel.First };

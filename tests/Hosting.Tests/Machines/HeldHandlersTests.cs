@@ -15,7 +15,7 @@ public sealed class HeldHandlersTests
     private readonly ConcurrentQueue<string> _world = new();
 
     [Fact]
-    public async Task Held_work_waits_is_named_by_a_restore_and_is_done_after_a_start_without_the_hold()
+    public async Task Held_work_waits_is_listed_by_a_restore_and_runs_after_a_startup_without_the_hold()
     {
         await using var cluster = new EngineCluster(1);
         using var backup = new MemoryStream();

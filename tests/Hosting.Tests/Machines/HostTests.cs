@@ -13,7 +13,7 @@ public sealed partial class HostTests
     private readonly ConcurrentQueue<Run> _runs = new();
 
     [Fact]
-    public async Task A_leaders_service_is_cancelled_before_the_next_starts_with_a_higher_number()
+    public async Task A_leader_service_is_cancelled_before_the_next_starts_with_a_higher_fencing_number()
     {
         await using var cluster = new EngineCluster(3);
         IHost[] hosts = [.. Enumerable.Range(1, 3).Select(node => Build(cluster, node, services => services.AddLeaderHostedService<Duty>()))];

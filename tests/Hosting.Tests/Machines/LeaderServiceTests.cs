@@ -32,7 +32,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
     [InlineData("signal")]
     [InlineData("engine")]
     [InlineData("transfer")]
-    public async Task An_orderly_hand_over_waits_for_the_service_which_can_still_write(string how)
+    public async Task A_graceful_handover_waits_for_the_service_which_can_still_write(string how)
     {
         Billing first = await StartAsync(EngineCluster.Patience);
         IHost host = _hosts[first.Engine.NodeId - 1];
@@ -58,7 +58,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_that_hangs_is_named_fenced_and_unhealthy_and_runs_elsewhere()
+    public async Task A_service_that_hangs_is_logged_fenced_reported_unhealthy_and_started_on_another_node()
     {
         Billing first = await StartAsync(stopTimeout: TimeSpan.FromMilliseconds(200));
         EmbeddedEngine engine = first.Engine;

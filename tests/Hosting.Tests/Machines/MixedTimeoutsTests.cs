@@ -9,7 +9,7 @@ public sealed class MixedTimeoutsTests
     private const int HeartbeatMs = 4000;
 
     [Fact]
-    public async Task A_handler_that_takes_longer_than_a_heartbeat_interval_comes_to_its_end()
+    public async Task A_handler_that_takes_longer_than_a_heartbeat_interval_runs_to_completion()
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var services = new EngineServices

@@ -60,7 +60,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task Without_versions_a_command_that_a_member_cannot_read_is_refused()
+    public async Task Without_versions_a_command_that_a_member_cannot_read_is_rejected()
     {
         await using EngineCluster cluster = await StartAsync(3, () => new FirstTill(version: 0));
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
@@ -94,7 +94,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task A_new_value_of_an_enum_is_refused_although_another_command_has_one_of_that_name()
+    public async Task A_new_enum_value_is_rejected_even_if_another_property_already_allows_a_value_of_that_name()
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Desk<Unpaid>(version: 1));
         await cluster.Any.StateMachine<Desk<Unpaid>>().ProposeAsync(new Ticket<Unpaid>(new(Paid.Cancelled), new(Unpaid.Open)));
@@ -115,7 +115,7 @@ public sealed class ReleaseTests
     [Theory]
     [InlineData(2)]
     [InlineData(100_000)]
-    public async Task A_new_member_of_the_state_without_a_default_is_refused_by_name(int snapshotEntries)
+    public async Task A_new_state_property_without_a_default_halts_the_state_machine_and_is_named_in_the_error(int snapshotEntries)
     {
         await using EngineCluster cluster = await StartAsync(1, () => new FirstTill(), snapshotEntries);
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));

@@ -34,7 +34,7 @@ public sealed class ReplicatedTests
     }
 
     [Fact]
-    public async Task A_leader_refuses_commands_for_a_machine_that_it_lacks()
+    public async Task A_leader_rejects_commands_for_a_state_machine_that_it_lacks()
     {
         await using var cluster = new EngineCluster(2);
         await cluster.StartNodeAsync(1);
@@ -49,7 +49,7 @@ public sealed class ReplicatedTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_backup_begins_a_new_cluster_with_its_state_machines(bool isOfRunningNode)
+    public async Task A_backup_restores_its_state_machines_into_a_new_cluster(bool isOfRunningNode)
     {
         await using var old = new EngineCluster(1, options => options.Storage.StateMachine = StateMachineKind.None);
         await using var next = new EngineCluster(1);

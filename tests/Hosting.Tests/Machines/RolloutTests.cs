@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Machines;
 public sealed class RolloutTests
 {
     [Fact]
-    public async Task A_rollback_after_a_raise_stops_at_its_first_node_and_the_service_goes_on()
+    public async Task A_rollback_after_a_version_raise_stops_at_its_first_node_and_the_service_stays_available()
     {
         await using EngineCluster cluster = await StartAsync(version: 2);
         string reason = await NeverReadyAsync(await InstallAsync(cluster, 3, () => new Till(version: 1)), "has halted");
@@ -27,7 +27,7 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public async Task A_release_that_fails_on_an_old_command_stops_at_its_first_node_and_tells_strangers_no_data()
+    public async Task A_release_that_fails_on_an_old_command_stops_at_its_first_node_and_readiness_reveals_no_data()
     {
         await using EngineCluster cluster = await StartAsync(version: 1);
         EmbeddedEngine broken = await InstallAsync(cluster, 3, () => new BrokenTill());
@@ -84,7 +84,7 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public async Task Where_the_service_has_halted_everywhere_all_nodes_stay_ready_while_the_mend_is_rolled_out()
+    public async Task If_the_service_has_halted_everywhere_all_nodes_stay_ready_while_the_fix_is_rolled_out()
     {
         await using EngineCluster cluster = await StartAsync(version: 2);
         for (int node = 1; node <= 3; node++) await InstallAsync(cluster, node, () => new Till(version: 1));
@@ -111,7 +111,7 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public async Task A_test_cluster_finds_its_leader_beside_a_node_that_halts_alone()
+    public async Task A_test_cluster_finds_its_leader_when_a_single_node_has_halted()
     {
         static EngineServices Release(int version) => new() { StateMachines = { ["till"] = () => new Till(version) } };
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, Release(2));

@@ -13,7 +13,7 @@ public sealed class StrayJobTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_job_of_a_deposed_service_writes_nothing_unless_it_has_left_the_services_flow(bool isEmbedded)
+    public async Task The_job_of_a_deposed_service_writes_nothing_unless_it_has_left_the_services_execution_context(bool isEmbedded)
     {
         await using var cluster = new EngineCluster(isEmbedded ? 3 : 1);
         if (!isEmbedded) await cluster.StartNodeAsync(1);

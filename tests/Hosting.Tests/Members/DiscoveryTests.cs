@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Members;
 public sealed class DiscoveryTests
 {
     [Fact]
-    public async Task A_client_goes_to_a_member_that_it_was_told_of_and_not_to_another_cluster_at_that_address()
+    public async Task A_client_fails_over_to_a_discovered_member_but_not_to_another_cluster_at_that_address()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });

@@ -29,7 +29,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public async Task A_witness_knows_no_users_so_its_orders_are_refused_while_logins_are_required()
+    public async Task A_witness_knows_no_users_so_its_admin_requests_are_rejected_while_authentication_is_required()
     {
         await using EngineCluster cluster = await StartAsync();
         await Access.SecuredCluster.SecureAsync(await cluster.LeaderAsync());
@@ -38,7 +38,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public async Task A_server_that_is_behind_the_witness_says_so_and_waits_for_the_full_copy()
+    public async Task A_server_that_is_behind_the_witness_reports_it_and_waits_for_the_full_copy()
     {
         await using EngineCluster cluster = await StartAsync();
         await cluster.StopNodeAsync(2);
@@ -53,7 +53,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public async Task A_directory_without_data_joins_as_a_witness_again_whatever_its_file_says()
+    public async Task A_witness_directory_rejoins_as_a_witness_regardless_of_its_configuration()
     {
         await using EngineCluster cluster = await StartAsync();
         await using IAsyncEnumerator<IReadOnlyList<MemberDescription>> changes = cluster.Any.MembershipChanges.GetAsyncEnumerator();

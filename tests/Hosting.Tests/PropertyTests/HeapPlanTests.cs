@@ -135,7 +135,7 @@ public sealed class HeapPlanTests
     [Theory]
     [InlineData(216)]
     [InlineData(260)]
-    public void A_full_node_with_many_watches_still_takes_connections_and_calls(long dataMiB)
+    public void A_full_node_with_many_watches_still_accepts_connections_and_calls(long dataMiB)
     {
         HeapAccount account = AccountOf(SmallestHeap, default);
         _ = account.Add(HeapUse.Streams, 4608 * 16 * KiB);

@@ -15,7 +15,7 @@ public sealed class QuotaTests
     private static readonly Quota OfApp = new(QuotaKind.User, "app"), OfOwn = new(QuotaKind.Prefix, "own/");
 
     [Fact]
-    public async Task A_user_that_leaks_leases_is_refused_while_others_write_and_its_leases_can_be_revoked()
+    public async Task A_user_that_leaks_leases_is_rejected_while_others_write_and_its_leases_can_be_revoked()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Memory.MaxBytes = 16 << 20);
         await using DEngineClient app = cluster.Connect("app"), root = cluster.Connect("root");
@@ -38,7 +38,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Writes_at_once_through_all_nodes_get_exactly_the_quota()
+    public async Task Concurrent_writes_through_all_nodes_get_exactly_the_quota()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(3);
         await SetAsync(cluster.Any, OfOwn with { Keys = 50 });
@@ -51,7 +51,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task A_full_prefix_refuses_only_what_adds_to_it()
+    public async Task A_full_prefix_rejects_only_writes_that_add_to_it()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -84,7 +84,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Beyond_its_rate_a_user_still_deletes_and_renews()
+    public async Task A_user_over_its_rate_limit_can_still_delete_and_renew()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         string token = await cluster.Any.TokenOfAsync("app");

@@ -46,7 +46,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public async Task A_new_cluster_is_at_the_newest_level_and_refuses_an_old_program_that_is_to_join()
+    public async Task A_new_cluster_is_at_the_newest_level_and_rejects_a_joining_node_with_an_old_release()
     {
         await using var cluster = new EngineCluster(2);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
@@ -61,7 +61,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public async Task A_listed_learner_does_not_hold_a_new_cluster_back_and_is_not_promoted_with_an_old_program()
+    public async Task A_listed_learner_does_not_hold_a_new_cluster_back_and_is_not_promoted_with_an_old_release()
     {
         await using var cluster = new EngineCluster(2, SecondIsLearner);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest);
@@ -80,7 +80,7 @@ public sealed class FeatureLevelTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    public async Task A_restored_cluster_is_at_the_newest_level_and_an_old_program_starts_only_from_an_old_backup(byte minor)
+    public async Task A_restored_cluster_is_at_the_newest_level_and_an_old_release_starts_only_from_an_old_backup(byte minor)
     {
         using var backup = new MemoryStream();
         await using (var before = new EngineCluster(1))

@@ -18,7 +18,7 @@ public sealed class GoldenServiceTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_killed_node_has_the_whole_service_and_its_timers_and_handlers_go_on(string name)
+    public async Task A_killed_node_recovers_the_complete_service_and_its_timers_and_handlers_resume(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -28,7 +28,7 @@ public sealed class GoldenServiceTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_backup_has_the_whole_service(string name)
+    public async Task A_backup_contains_the_complete_service(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -39,7 +39,7 @@ public sealed class GoldenServiceTests
     /// <summary>The command line lacks the service's code, so the restored node applies the archived commands.</summary>
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task An_archive_has_the_whole_service_for_a_program_without_its_code(string name)
+    public async Task A_binary_without_the_services_code_restores_the_complete_service_from_an_archive(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -50,7 +50,7 @@ public sealed class GoldenServiceTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task An_archive_is_sound_and_grows_without_a_hole_when_its_node_is_updated(string name)
+    public async Task An_archive_is_valid_and_grows_without_a_gap_when_its_node_is_updated(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);

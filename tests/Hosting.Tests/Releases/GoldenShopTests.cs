@@ -22,7 +22,7 @@ public sealed class GoldenShopTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_killed_node_goes_on_with_its_calls_timers_quotas_and_owners(string name)
+    public async Task A_killed_node_resumes_with_its_calls_timers_quotas_and_owners(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -32,7 +32,7 @@ public sealed class GoldenShopTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_backup_has_them_all(string name)
+    public async Task A_backup_contains_the_calls_timers_quotas_and_owners(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -42,7 +42,7 @@ public sealed class GoldenShopTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task An_encrypted_and_merged_archive_has_them_all_for_the_owner_of_its_key(string name)
+    public async Task An_encrypted_and_merged_archive_restores_the_complete_shop_but_only_with_its_key(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
@@ -58,7 +58,7 @@ public sealed class GoldenShopTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task An_encrypted_and_merged_archive_is_sound_and_grows_without_a_hole_when_its_node_is_updated(string name)
+    public async Task An_encrypted_and_merged_archive_is_valid_and_grows_without_a_gap_when_its_node_is_updated(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);

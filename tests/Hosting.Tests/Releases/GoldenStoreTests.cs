@@ -13,7 +13,7 @@ public sealed class GoldenStoreTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_killed_node_has_them_all_and_keeps_them_through_an_upgrade_a_snapshot_and_a_restart(string name)
+    public async Task A_killed_node_keeps_its_history_leases_and_users_through_an_upgrade_a_snapshot_and_a_restart(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1, options =>
@@ -59,7 +59,7 @@ public sealed class GoldenStoreTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_backup_has_them_all(string name)
+    public async Task A_backup_contains_the_history_leases_and_users(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1, options => GoldenSet.Configure(options, name, isStateOnFaster: !GoldenSet.IsFaster(name)));

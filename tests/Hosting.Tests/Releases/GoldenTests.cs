@@ -78,7 +78,7 @@ public sealed class GoldenTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_backup_begins_one_cluster_whether_its_release_or_this_one_restores_it(string name)
+    public async Task Nodes_restored_from_one_backup_by_its_release_and_by_this_one_form_one_cluster(string name)
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(2, options => GoldenSet.Configure(options, name, isStateOnFaster: false));
@@ -89,7 +89,7 @@ public sealed class GoldenTests
 
     [Theory]
     [MemberData(nameof(Sets))]
-    public async Task A_stopped_directory_is_saved_as_a_backup_and_stays_as_it_is(string name)
+    public async Task A_stopped_directory_is_saved_as_a_backup_and_left_unchanged(string name)
     {
         using var golden = new GoldenSet(name);
         string directory = golden.PathOf("cluster/2");

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Store;
 public sealed class BoundsTests
 {
     [Fact]
-    public async Task The_leaders_quota_refuses_the_same_writes_on_every_replica_and_lets_deletions_pass()
+    public async Task The_leaders_quota_rejects_the_same_writes_on_every_replica_and_allows_deletions()
     {
         await using var cluster = new EngineCluster(3);
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node, options => options.Store.MaxBytes = 1000 + options.Cluster.NodeId);

@@ -41,7 +41,7 @@ public sealed class ContendedUpdateTests
     }
 
     [Fact]
-    public async Task A_caller_that_gives_up_or_throws_holds_up_no_other_and_another_key_has_its_own_line()
+    public async Task A_caller_that_cancels_or_throws_blocks_no_other_and_each_key_has_its_own_queue()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -29,7 +29,7 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     }
 
     [Fact]
-    public async Task It_is_written_as_released_unless_options_say_otherwise()
+    public async Task Json_is_written_in_the_released_format_unless_options_override_it()
     {
         await _store.PutJsonAsync(_key, Ada);
         Assert.Equal("""{"Name":"Ada","Age":36}""", (await _store.GetAsync(_key))?.ValueText);
@@ -47,7 +47,7 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     }
 
     [Fact]
-    public async Task A_node_inside_a_type_keeps_its_names_and_a_name_that_would_be_missed_there_is_an_error()
+    public async Task A_nested_JsonNode_keeps_its_names_and_a_property_that_would_be_missed_because_of_its_case_is_an_error()
     {
         await _store.PutAsync(_key, """[{"Body":{"id":1,"ID":2},}]""");
         JsonObject body = (await _store.GetJsonAsync<Letter[]>(_key))!.Value[0].Body;
@@ -70,7 +70,7 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     }
 
     [Fact]
-    public async Task Transactions_ranges_and_watches_have_it_too()
+    public async Task Transactions_ranges_and_watches_support_JSON()
     {
         await using KeyWatch watch = await _store.OpenWatchAsync(KeyRange.Prefix(_key), CancellationToken.None);
         TxnResult result = await _store.CommitAsync(

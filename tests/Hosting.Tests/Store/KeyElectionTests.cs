@@ -27,7 +27,7 @@ public sealed class KeyElectionTests(CoordinationNode node) : IClassFixture<Coor
     }
 
     [Fact]
-    public async Task An_observer_that_has_fallen_behind_a_compaction_goes_on_with_the_present_leader()
+    public async Task An_observer_that_has_fallen_behind_a_compaction_continues_with_the_current_leader()
     {
         using var patience = new CancellationTokenSource(EngineCluster.Patience);
         await using KeyLeadership leader = await CampaignAsync("chair", "1");

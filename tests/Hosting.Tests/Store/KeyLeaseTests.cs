@@ -58,7 +58,7 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
     }
 
     [Fact]
-    public async Task Callbacks_that_block_or_throw_hold_up_neither_the_disposal_nor_the_locks_of_a_lease()
+    public async Task Callbacks_that_block_or_throw_delay_neither_the_disposal_of_a_lease_nor_the_loss_of_its_locks()
     {
         var mayReturn = new TaskCompletionSource();
         KeyLease lease = await GrantAsync();
@@ -88,7 +88,7 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
     }
 
     [Fact]
-    public async Task A_revocation_that_an_outage_has_failed_goes_on_after_the_disposal()
+    public async Task A_revocation_that_fails_in_an_outage_is_retried_after_the_disposal()
     {
         bool isDown = true;
         _client.Revoke = (id, token) => Volatile.Read(ref isDown) ? throw new NoLeaderException("The cluster is down.") : node.Store.RevokeLeaseAsync(id, token);

@@ -14,7 +14,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     [Theory]
     [InlineData("users", false)]
     [InlineData("sessions", true)]
-    public async Task An_ordinary_key_under_the_name_is_named_and_not_taken_for_a_holder(string name, bool expires)
+    public async Task An_ordinary_key_under_the_lock_name_is_reported_and_not_mistaken_for_a_holder(string name, bool expires)
     {
         await _store.PutAsync($"{name}/1", "ada", new PutOptions { TimeToLive = expires ? TimeToLive : null });
 
@@ -30,7 +30,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task A_caller_that_leaves_while_its_lease_is_granted_leaves_no_lease()
+    public async Task A_caller_that_cancels_while_its_lease_is_being_granted_leaves_no_lease()
     {
         using var leaving = new CancellationTokenSource();
         TaskCompletionSource<long> granted = new(), hasLeft = new();
@@ -67,7 +67,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task A_waiter_is_told_that_its_embedded_node_has_stopped()
+    public async Task A_waiter_gets_an_exception_when_its_embedded_node_stops()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -81,7 +81,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task Thousands_of_waiters_with_one_lease_are_all_told_of_its_end()
+    public async Task Thousands_of_waiters_that_share_a_lease_all_fail_when_it_ends()
     {
         await using KeyLock held = await LockAsync(_store, "crowded");
         KeyLease shared = await _store.LeaseAsync(TimeToLive);
@@ -169,7 +169,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task A_holder_whose_key_is_deleted_is_told_and_its_guarded_writes_fail()
+    public async Task A_holder_whose_key_is_deleted_is_notified_and_its_guarded_writes_fail()
     {
         await using KeyLock held = await LockAsync(_store, "deleted");
         Assert.True(await MayWriteAsync(held));
@@ -247,7 +247,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task A_holder_and_a_waiter_go_on_when_their_watches_are_compacted()
+    public async Task A_holder_and_a_waiter_keep_working_when_their_watches_are_compacted()
     {
         var compacted = new TaskCompletionSource();
         int watches = 0;
@@ -274,7 +274,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task A_lock_waits_for_a_key_that_another_kind_of_client_has_put_by_the_recipe_of_etcd()
+    public async Task A_lock_respects_a_key_that_another_client_has_put_using_etcds_lock_recipe()
     {
         await _store.GrantLeaseAsync(TimeToLive, id: 0xfedc);
         await _store.PutAsync("recipe/fedc", "", new PutOptions { Lease = 0xfedc });
@@ -288,7 +288,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     }
 
     [Fact]
-    public async Task Bad_input_is_refused_and_leaves_no_lease()
+    public async Task Bad_input_is_rejected_and_leaves_no_lease()
     {
         await using KeyLease lease = await _store.LeaseAsync(TimeToLive);
         long[] before = await LeasesAsync();

@@ -37,7 +37,7 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_value_is_set_after_a_put_under_a_new_lease_whose_answer_was_lost()
+    public async Task A_value_is_set_after_a_put_under_a_new_lease_whose_response_was_lost()
     {
         int lostAnswers = 0;
         var client = new MeddlingClient(_store);
@@ -66,7 +66,7 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_registration_whose_read_is_refused_says_so_and_leaves_the_key_to_a_later_one()
+    public async Task A_registration_whose_read_is_rejected_reports_the_error_and_leaves_the_key_to_a_later_one()
     {
         bool isRefused = true;
         var client = new MeddlingClient(_store);

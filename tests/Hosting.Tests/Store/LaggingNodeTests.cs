@@ -76,7 +76,7 @@ public sealed class LaggingNodeTests
     [Theory]
     [InlineData(ReadStatus.NoLeader)]
     [InlineData(null)]
-    public void A_node_is_behind_when_it_is_refused_or_silent_for_longer_than_its_patience_and_no_longer_once_it_is_confirmed(ReadStatus? answer)
+    public void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? answer)
     {
         LagProbe probe = ProbeThatGets(() => answer);
         Look(probe, fromSecond: 100, toSecond: 106);
@@ -96,7 +96,7 @@ public sealed class LaggingNodeTests
     [InlineData(1)]
     [InlineData(5)]
     [InlineData(60)]
-    public void A_healthy_node_is_not_behind_however_seldom_it_gets_to_ask(int secondsBetweenLooks)
+    public void A_healthy_node_is_not_behind_however_rarely_it_can_probe(int secondsBetweenLooks)
     {
         int asked = 0;
         LagProbe probe = ProbeThatGets(() => ++asked % 3 == 0 ? ReadStatus.Ready : ReadStatus.Overloaded);

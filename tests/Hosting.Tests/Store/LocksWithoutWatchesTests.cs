@@ -17,7 +17,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_holder_a_waiter_and_an_observer_stay_current_when_watches_are_refused_or_silent(bool areRefused)
+    public async Task A_holder_a_waiter_and_an_observer_stay_current_when_watches_are_rejected_or_silent(bool areRefused)
     {
         string name = $"unwatched-{areRefused}";
         var client = new MeddlingClient(_store) { Watch = (_, _, token) => UnservedAsync(areRefused, token) };
@@ -37,7 +37,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task A_waiter_whose_key_is_deleted_is_told_while_the_lock_is_still_held()
+    public async Task A_waiter_whose_key_is_deleted_fails_while_the_lock_is_still_held()
     {
         await using KeyLock held = await _store.LockAsync("queue", Lasting);
         Task<KeyLock> waiter = _store.LockAsync("queue", Lasting).AsTask();
@@ -49,7 +49,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task A_holder_and_a_waiter_that_can_read_nothing_say_so_and_make_way_although_their_lease_lives()
+    public async Task A_holder_and_a_waiter_that_cannot_read_report_the_loss_and_remove_their_keys_although_their_lease_is_valid()
     {
         bool isOverloaded = false;
         var client = new MeddlingClient(_store)
@@ -78,7 +78,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task A_waiter_that_cannot_enter_the_queue_says_so_although_its_lease_lives()
+    public async Task A_waiter_that_cannot_enter_the_queue_fails_although_its_lease_is_valid()
     {
         var client = new MeddlingClient(_store) { Commit = (_, _, _) => throw new OverloadedException("Too many writes are waiting.") };
 
@@ -103,7 +103,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task Many_locks_share_few_watches_and_those_tell_of_every_deletion()
+    public async Task Many_locks_share_a_few_watches_which_report_every_deletion()
     {
         int open = 0;
         var client = new MeddlingClient(_store) { Watch = CountedAsync };
@@ -132,7 +132,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task Locks_of_unlike_names_do_not_make_a_client_watch_the_whole_store()
+    public async Task Locks_with_unrelated_names_do_not_make_a_client_watch_the_entire_store()
     {
         ConcurrentQueue<KeyRange> watched = [];
         var client = new MeddlingClient(_store)
@@ -153,7 +153,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task A_decorator_is_asked_about_each_lock_in_the_context_of_its_holder()
+    public async Task A_decorator_is_called_for_each_lock_in_the_execution_context_of_its_holder()
     {
         AsyncLocal<string> tenant = new();
         ConcurrentQueue<string?> askedFor = [];
@@ -201,7 +201,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task Locks_stay_current_when_the_user_has_no_right_to_their_common_prefix_or_to_another_key_of_the_client()
+    public async Task Locks_stay_current_when_the_user_may_not_read_their_common_prefix_or_another_key_of_the_client()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await cluster.Any.Client.Auth.GrantPermissionAsync("narrow", KeyRange.Prefix("second/"), KeyAccess.ReadWrite);

@@ -11,7 +11,7 @@ public sealed class LongTransactionTests
     [Theory]
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Memory)]
-    public async Task A_long_transaction_is_kept_whole_by_a_node_whose_setting_is_lowered_again(StateMachineKind kind)
+    public async Task A_long_transaction_is_kept_intact_by_a_node_whose_limit_is_lowered_again(StateMachineKind kind)
     {
         int operationsMax = 1000;
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: options =>

@@ -23,7 +23,7 @@ public sealed class LostTokenTests
     }
 
     [Fact]
-    public async Task Callbacks_that_block_however_many_delay_no_other_token()
+    public async Task Any_number_of_blocking_callbacks_delay_no_other_token()
     {
         var mayReturn = new TaskCompletionSource();
         Loss[] losses = [.. Enumerable.Range(0, 100).Select(_ => new Loss())];

@@ -17,7 +17,7 @@ public sealed class MemoryBudgetTests
     private static readonly string Value = new('x', 100_000);
 
     [Fact]
-    public async Task A_full_store_refuses_new_data_and_nothing_else()
+    public async Task A_full_store_rejects_new_data_and_nothing_else()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         IKeyValueClient store = cluster.Any.Client;
@@ -36,7 +36,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task Keys_without_values_and_their_leases_fill_it_too()
+    public async Task Keys_without_values_and_their_leases_count_toward_the_budget()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
@@ -65,7 +65,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task A_store_above_a_lowered_budget_opens_and_can_be_emptied_at_once()
+    public async Task A_store_above_a_lowered_budget_opens_and_can_be_emptied_in_one_request()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         for (int key = 0; key < 100; key++) await cluster.Any.Client.PutAsync($"k{key}", Value);
@@ -79,7 +79,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task Every_leader_shows_the_limit_of_the_voter_with_the_least_room()
+    public async Task Every_leader_shows_the_limit_of_the_voter_with_the_smallest_budget()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, configure: options => options.Memory.MaxBytes = options.Cluster.NodeId * Small);
         await cluster[1].Client.PutAsync("k", "v");
@@ -113,7 +113,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task History_without_a_bound_has_the_room_that_data_leaves()
+    public async Task Unbounded_history_uses_the_part_of_the_budget_that_data_leaves_free()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes, options.Storage.StateMachine) = (Small, 0, StateMachineKind.Memory));
         IKeyValueClient store = cluster.Any.Client;

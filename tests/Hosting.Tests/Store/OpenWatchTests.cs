@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Store;
 public sealed class OpenWatchTests
 {
     [Fact]
-    public async Task An_open_watch_has_the_next_write_and_not_the_one_before()
+    public async Task An_open_watch_receives_the_next_write_and_not_the_previous_one()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using DEngineClient remote = RemoteStoreTests.Connect(cluster.EndpointOf(1));
@@ -28,7 +28,7 @@ public sealed class OpenWatchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_cancelled_wait_loses_no_event_and_a_disposal_ends_the_wait_and_frees_the_place(bool isRemote)
+    public async Task A_cancelled_wait_loses_no_event_and_a_disposal_ends_the_wait_and_frees_the_watch_slot(bool isRemote)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.MaxWatcherCount = 1);
         await using DEngineClient remote = RemoteStoreTests.Connect(cluster.EndpointOf(1));
@@ -51,7 +51,7 @@ public sealed class OpenWatchTests
     }
 
     [Fact]
-    public async Task A_watch_from_a_revision_starts_before_it_or_is_refused_at_once()
+    public async Task A_watch_from_a_revision_starts_just_before_it_or_is_rejected_immediately()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;

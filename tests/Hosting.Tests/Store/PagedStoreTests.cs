@@ -44,7 +44,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Readers_get_whole_values_while_pages_are_cleaned_and_the_room_comes_back()
+    public async Task Readers_get_intact_values_while_pages_are_cleaned_and_the_disk_space_is_reclaimed()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (16 << 20, 1 << 20));
         IKeyValueClient store = cluster.Any.Client;
@@ -71,7 +71,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Nodes_that_have_each_lost_other_values_mend_each_other()
+    public async Task Nodes_that_have_lost_different_values_repair_each_other()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -106,7 +106,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task The_scrub_finds_what_no_one_reads_and_a_lone_node_names_the_backup()
+    public async Task The_scrub_finds_corruption_in_unread_values_and_a_single_node_suggests_restoring_a_backup()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
         await FillAsync(cluster.Any.Client, round: 0);
@@ -118,7 +118,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_follower_that_was_away_gets_entries_and_no_snapshot()
+    public async Task A_follower_that_was_down_gets_entries_and_no_snapshot()
     {
         // A new leader has no backlog.
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, (Action<DEngineOptions>)Small + EngineCluster.Steady);
@@ -136,7 +136,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Before_the_upgrade_a_stopped_node_leaves_whole_snapshots_and_no_pages()
+    public async Task Before_the_upgrade_a_stopped_node_leaves_full_snapshots_and_no_pages()
     {
         await using var cluster = new EngineCluster(1, options => options.Memory.MaxBytes = 64 << 20) { KnownLevel = FeatureLevel.Second };
         await FillAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
@@ -149,7 +149,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Before_the_upgrade_a_node_takes_no_more_than_the_old_release_could_hold()
+    public async Task Before_the_upgrade_a_node_accepts_no_more_data_than_the_old_release_could_hold()
     {
         await using var cluster = new EngineCluster(1, Small) { KnownLevel = FeatureLevel.Second };
         IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
@@ -158,7 +158,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_lone_node_that_cannot_read_a_value_refuses_only_the_writes_that_need_it()
+    public async Task A_single_node_that_cannot_read_a_value_accepts_the_writes_that_do_not_need_it()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
         IKeyValueClient store = cluster.Any.Client;
@@ -174,7 +174,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_write_that_is_the_first_to_need_an_unreadable_value_is_refused_by_its_key_and_passes_when_the_file_is_back()
+    public async Task The_first_write_to_need_an_unreadable_value_is_rejected_naming_its_key_and_succeeds_when_the_file_is_back()
     {
         await using var cluster = new EngineCluster(1, Small) { RequestTimeout = TimeSpan.FromSeconds(3) };
         IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
@@ -193,7 +193,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Writes_to_a_lone_node_keep_their_order_while_values_are_read_for_them()
+    public async Task Writes_to_a_single_node_keep_their_order_while_values_are_read_for_them()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
         IKeyValueClient store = cluster.Any.Client;
@@ -212,7 +212,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_node_applies_again_when_its_page_can_be_read_again()
+    public async Task A_node_resumes_applying_when_its_page_becomes_readable_again()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, Small);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -229,7 +229,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_lone_node_refuses_what_may_compare_a_lost_value_and_goes_on()
+    public async Task A_single_node_rejects_transactions_that_may_compare_a_lost_value_and_keeps_running()
     {
         await using var cluster = new EngineCluster(1, Small) { RequestTimeout = TimeSpan.FromSeconds(3) };
         IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
@@ -251,7 +251,7 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_lone_node_that_cannot_apply_its_log_again_names_the_archive_first_and_the_salvage_last()
+    public async Task A_single_node_that_cannot_replay_its_log_suggests_the_archive_first_and_salvage_last()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
         await FillAsync(cluster.Any.Client, round: 0);

@@ -58,7 +58,7 @@ public sealed class PatternTests
     }
 
     [Fact]
-    public async Task A_value_that_cannot_be_read_is_named_and_harms_no_other()
+    public async Task A_value_that_cannot_be_read_is_reported_and_affects_no_other()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -179,7 +179,7 @@ public sealed class PatternTests
     }
 
     [Fact]
-    public async Task What_cannot_begin_says_why_and_leaves_nothing()
+    public async Task A_view_or_registration_that_cannot_start_reports_the_cause_and_leaves_no_lease()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         await using DEngineClient client = cluster.Connect("app");

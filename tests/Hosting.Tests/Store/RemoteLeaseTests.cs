@@ -34,7 +34,7 @@ public sealed class RemoteLeaseTests
 
     /// <summary>Node 2 loses power and node 3 is gone, while node 1 keeps running with its callers.</summary>
     [Fact]
-    public async Task A_lease_is_not_kept_beyond_an_accepted_loss_at_a_node_that_runs_on()
+    public async Task A_lease_is_lost_after_an_accepted_loss_even_at_a_node_that_kept_running()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
         {
@@ -65,7 +65,7 @@ public sealed class RemoteLeaseTests
     }
 
     [Fact]
-    public async Task An_observer_is_told_of_a_restore_between_its_first_look_and_its_watch()
+    public async Task An_observer_detects_a_restore_between_its_first_read_and_its_watch()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using var remote = DEngineClient.Connect($"{cluster.EndpointOf(1)},requestTimeout=60s");
@@ -88,7 +88,7 @@ public sealed class RemoteLeaseTests
     }
 
     [Fact]
-    public async Task A_renewal_that_a_silent_node_leaves_unanswered_goes_to_another()
+    public async Task A_renewal_that_gets_no_response_from_a_silent_node_is_sent_to_another()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         using LoopbackProxy one = new(cluster.PortOf(1)), other = new(cluster.PortOf(1));

@@ -18,7 +18,7 @@ namespace DEngine.Hosting.Tests.Store;
 public sealed class RemoteStoreTests
 {
     [Fact]
-    public async Task Many_full_pages_may_be_asked_for_at_once()
+    public async Task Many_full_pages_can_be_requested_concurrently()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient remote = Connect(cluster.EndpointOf(1));
@@ -53,7 +53,7 @@ public sealed class RemoteStoreTests
 
     /// <summary>A 0.3 client that lost a watch would retry at the same node forever, while its view goes stale and its lock is taken.</summary>
     [Fact]
-    public async Task A_client_of_0_3_keeps_its_watches_when_they_run_out()
+    public async Task A_client_of_0_3_keeps_its_watches_when_the_node_runs_out_of_watches()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.MaxWatcherCount = 3);
         var hello = new ClientHello
@@ -103,7 +103,7 @@ public sealed class RemoteStoreTests
     }
 
     [Fact]
-    public async Task A_node_of_wire_version_2_is_not_asked_what_it_cannot_read()
+    public async Task A_node_of_wire_version_2_is_not_sent_requests_that_it_cannot_parse()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

@@ -9,7 +9,7 @@ namespace DEngine.Hosting.Tests.Store;
 public sealed class RemoteWatchTests
 {
     [Fact]
-    public async Task A_watch_goes_on_across_a_stopped_leader_also_from_inside_a_revision()
+    public async Task A_watch_resumes_after_the_leader_stops_even_in_the_middle_of_a_revision()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -44,7 +44,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public async Task A_stalled_reader_holds_up_nothing_else_and_is_told_of_the_compaction_after_what_it_was_sent()
+    public async Task A_stalled_reader_blocks_nothing_else_and_gets_the_compaction_error_after_the_events_already_sent()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient remote = Connect(cluster.EndpointOf(1));

@@ -21,7 +21,7 @@ public sealed class RenewalBatchingTests
         _time);
 
     [Fact]
-    public async Task Renewals_that_are_due_together_share_entries_and_each_gets_its_own_answer()
+    public async Task Renewals_that_are_due_together_share_entries_and_each_gets_its_own_result()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -36,7 +36,7 @@ public sealed class RenewalBatchingTests
     }
 
     [Fact]
-    public async Task A_caller_is_not_answered_by_a_command_that_left_before_its_call()
+    public async Task A_caller_does_not_get_the_result_of_a_command_that_was_sent_before_its_call()
     {
         Task<long> early = _batcher.RenewAsync(7, CancellationToken.None).AsTask();
         Command first = await NextAsync();
@@ -49,7 +49,7 @@ public sealed class RenewalBatchingTests
     }
 
     [Fact]
-    public async Task A_command_that_hangs_and_a_caller_that_leaves_hold_up_no_other()
+    public async Task A_command_that_hangs_and_a_caller_that_cancels_block_no_other_caller()
     {
         using CancellationTokenSource stuck = new(), leaving = new();
         Task<long> hanging = _batcher.RenewAsync(1, stuck.Token).AsTask();

@@ -82,7 +82,7 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Lost_answers_neither_lose_a_key_nor_count_the_reverts_own_writes_as_conflicts(bool isApplied)
+    public async Task Lost_responses_neither_lose_a_key_nor_count_the_reverts_own_writes_as_conflicts(bool isApplied)
     {
         string prefix = $"lost-{isApplied}/";
         long then = await PutManyAsync(prefix, 300);
@@ -105,7 +105,7 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     }
 
     [Fact]
-    public async Task A_revert_that_is_broken_off_says_how_far_it_came_and_goes_on_from_there()
+    public async Task An_interrupted_revert_reports_its_progress_and_resumes_from_there()
     {
         long then = await PutManyAsync("off/", 400);
         await Store.DeleteRangeAsync(KeyRange.Prefix("off/"));

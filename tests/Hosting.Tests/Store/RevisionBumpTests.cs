@@ -56,7 +56,7 @@ public sealed class RevisionBumpTests
     }
 
     [Fact]
-    public async Task A_node_with_another_bump_is_refused_aloud()
+    public async Task A_node_with_a_different_bump_is_rejected_and_the_cause_is_logged()
     {
         using MemoryStream backup = await BackupAsync();
         await using var cluster = new EngineCluster(3);
@@ -118,7 +118,7 @@ public sealed class RevisionBumpTests
     }
 
     [Fact]
-    public async Task A_nodes_own_snapshot_is_no_backup_with_a_bump_either()
+    public async Task A_nodes_internal_snapshot_is_rejected_as_a_backup_even_with_a_bump()
     {
         using var golden = new GoldenSet("0.1.0-wal");
         using var snapshot = new MemoryStream(await File.ReadAllBytesAsync(Directory.GetFiles(golden.PathOf("cluster/1"), "*.snap")[0]));

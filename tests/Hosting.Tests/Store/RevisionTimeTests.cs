@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Store;
 public sealed class RevisionTimeTests
 {
     [Fact]
-    public async Task Every_node_tells_the_same_times_embedded_and_remote_and_a_restart_keeps_them()
+    public async Task Every_node_reports_the_same_times_embedded_and_remote_and_a_restart_keeps_them()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using DEngineClient remote = new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(2)], RequestTimeout = EngineCluster.Patience });

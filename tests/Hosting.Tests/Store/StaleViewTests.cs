@@ -89,7 +89,7 @@ public sealed class StaleViewTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_wait_for_a_write_elsewhere_is_answered_by_the_watch_before_its_progress_is_due(bool isRemote)
+    public async Task A_wait_for_a_write_outside_the_view_completes_before_the_watchs_progress_is_due(bool isRemote)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.HeartbeatIntervalMs = 3_600_000);
         await using DEngineClient remote = Connect(cluster.EndpointOf(1));
@@ -104,7 +104,7 @@ public sealed class StaleViewTests
     }
 
     [Fact]
-    public async Task A_wait_never_gives_a_state_from_the_other_side_of_a_restore()
+    public async Task A_wait_never_returns_a_state_from_the_other_side_of_a_restore()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient client = Connect(cluster.EndpointOf(1));
@@ -139,7 +139,7 @@ public sealed class StaleViewTests
     }
 
     [Fact]
-    public void A_client_that_every_node_refuses_moves_ever_more_seldom_and_at_once_again_after_a_calm()
+    public void A_client_that_every_node_rejects_switches_nodes_ever_less_often_and_immediately_again_after_a_quiet_period()
     {
         var moves = new WatchMoves();
         int[] movedAt = [.. Enumerable.Range(0, 7200).Where(second => moves.OnRejected(endpoints: 3, TimeSpan.FromSeconds(second)))];

@@ -14,7 +14,7 @@ public sealed class StoredListTests
 
     /// <summary>A follower may install its leader's state while it sends a long response.</summary>
     [Fact]
-    public async Task A_state_from_a_snapshot_does_not_pass_what_is_left_of_a_compacted_revision_for_the_whole()
+    public async Task A_state_from_a_snapshot_does_not_return_the_remains_of_a_compacted_revision_as_complete()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: static options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 1);
         IKeyValueClient store = cluster[1].Client;
@@ -36,7 +36,7 @@ public sealed class StoredListTests
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Memory)]
     [InlineData(StateMachineKind.Faster)]
-    public async Task An_answer_shows_the_state_of_its_query_whatever_is_compacted_before_it_is_sent(StateMachineKind kind)
+    public async Task A_response_shows_the_state_at_its_query_whatever_is_compacted_before_it_is_sent(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.StateMachine = kind);
         (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Parts.Store.Service);
@@ -61,7 +61,7 @@ public sealed class StoredListTests
     }
 
     [Fact]
-    public async Task Answers_that_wait_for_their_clients_keep_no_more_than_they_can_borrow_and_later_ones_are_sent_from_the_store()
+    public async Task Responses_that_wait_for_their_clients_hold_no_more_than_they_can_borrow_and_later_ones_are_sent_from_the_store()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await cluster.Any.Client.PutAsync("a", new string('a', 30_000));

@@ -12,7 +12,7 @@ public sealed class SurvivalTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task They_survive_a_restart(StateMachineKind kind)
+    public async Task History_leases_and_the_quota_survive_a_restart(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => Configure(options, kind));
         Written written = await WriteAsync(cluster.Any);
@@ -27,7 +27,7 @@ public sealed class SurvivalTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task They_arrive_by_snapshot(StateMachineKind kind)
+    public async Task History_leases_and_the_quota_are_transferred_by_a_snapshot(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => Configure(options, kind));
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -45,7 +45,7 @@ public sealed class SurvivalTests
     [Theory]
     [InlineData(StateMachineKind.Memory, StateMachineKind.Faster)]
     [InlineData(StateMachineKind.Faster, StateMachineKind.Memory)]
-    public async Task They_arrive_by_backup(StateMachineKind saving, StateMachineKind restoring)
+    public async Task History_leases_and_the_quota_are_restored_from_a_backup(StateMachineKind saving, StateMachineKind restoring)
     {
         using var backup = new MemoryStream();
         Written written;

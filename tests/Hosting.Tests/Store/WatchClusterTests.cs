@@ -44,7 +44,7 @@ public sealed class WatchClusterTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Without_a_leader_a_remote_caller_is_sent_elsewhere_and_an_embedded_watch_goes_on()
+    public async Task Without_a_leader_a_remote_caller_is_sent_elsewhere_and_an_embedded_watch_continues()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, SecondIsLearner);
         EmbeddedEngine learner = cluster.Engines[1]!;
@@ -74,7 +74,7 @@ public sealed class WatchClusterTests
 
     /// <summary>A reader is given the store's own memory, so the test can flip a bit in it. The digests differ once that version is dropped.</summary>
     [Fact]
-    public async Task A_node_whose_state_is_in_doubt_ends_its_watches()
+    public async Task A_node_with_an_unresolved_digest_mismatch_ends_its_watches()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -98,7 +98,7 @@ public sealed class WatchClusterTests
     }
 
     [Fact]
-    public async Task A_witness_refuses_a_watch()
+    public async Task A_witness_rejects_a_watch()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Cluster.InitialCluster[2].Witness = true);
 

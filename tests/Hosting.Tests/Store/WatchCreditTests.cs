@@ -17,7 +17,7 @@ public sealed class WatchCreditTests
     public void The_window_of_a_slow_reader_stays_small() => Assert.Equal(256 << 10, WindowAfter(new WatchCredit(_pool), TimeSpan.FromSeconds(1)));
 
     [Fact]
-    public void All_windows_of_a_client_grow_by_16_MiB_at_most_and_an_ended_watch_gives_its_part_back()
+    public void All_windows_of_a_client_grow_by_16_MiB_at_most_and_an_ended_watch_releases_its_share()
     {
         WatchCredit[] watches = [.. Enumerable.Range(0, 100).Select(_ => new WatchCredit(_pool))];
         Assert.InRange(watches.Sum(watch => WindowAfter(watch, TimeSpan.Zero) - WatchWindow.Weight), 15 << 20, 16 << 20);

@@ -34,7 +34,7 @@ public sealed class WatchTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_revision_larger_than_a_page_arrives_whole_in_batches_that_say_more(StateMachineKind kind)
+    public async Task A_revision_larger_than_a_page_arrives_completely_in_batches_marked_More(StateMachineKind kind)
     {
         await using EngineCluster cluster = await StartAsync(kind);
         IKeyValueClient store = cluster.Any.Client;
@@ -51,7 +51,7 @@ public sealed class WatchTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_compaction_ends_the_reader_that_is_too_slow_and_no_watch_that_has_missed_nothing(StateMachineKind kind)
+    public async Task A_compaction_ends_a_reader_that_is_too_slow_but_not_a_watch_that_has_missed_nothing(StateMachineKind kind)
     {
         await using EngineCluster cluster = await StartAsync(kind);
         IKeyValueClient store = cluster.Any.Client;
@@ -80,7 +80,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task The_default_limit_allows_ten_thousand_watches_and_a_cancelled_one_frees_its_place()
+    public async Task The_default_limit_allows_ten_thousand_watches_and_a_cancelled_one_frees_its_slot()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
@@ -153,7 +153,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task A_cluster_that_is_not_upgraded_refuses_a_watch_before_any_progress()
+    public async Task A_cluster_that_is_not_upgraded_rejects_a_watch_before_any_progress()
     {
         await using var cluster = new EngineCluster(1) { KnownLevel = Protocol.Identity.FeatureLevel.First };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);

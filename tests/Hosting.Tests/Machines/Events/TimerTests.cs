@@ -42,7 +42,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public async Task A_timer_whose_command_halts_the_state_machine_is_used_up_by_the_skip()
+    public async Task Skipping_a_timer_command_that_halted_the_state_machine_consumes_the_timer()
     {
         await using var cluster = new TheatreCluster();
         await cluster.StartAsync(3);

@@ -35,7 +35,7 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public async Task A_batch_that_breaks_a_rule_is_rejected_as_a_whole()
+    public async Task A_batch_that_breaks_a_rule_is_rejected_entirely()
     {
         await using EngineCluster cluster = await StartAsync(1);
         int bytesMax = cluster.OptionsOf(1).Limits.MaxValueBytes;
@@ -58,7 +58,7 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public async Task A_batch_whose_replies_exceed_the_limit_is_applied_and_the_caller_is_told()
+    public async Task A_batch_whose_replies_exceed_the_limit_is_applied_and_the_error_reports_that()
     {
         await using EngineCluster cluster = await StartAsync(3);
         string half = new('x', (16 << 10) - 2), largest = new('x', cluster.OptionsOf(1).Limits.MaxValueBytes - 14);
@@ -95,7 +95,7 @@ public sealed class BatchTests
     }
 
     [Fact]
-    public async Task A_skip_leaves_out_the_whole_batch_that_has_halted_a_durable_state_machine()
+    public async Task A_skip_omits_the_entire_batch_that_halted_a_durable_state_machine()
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(1);
         var unknown = await Assert.ThrowsAsync<UnknownOutcomeException>(

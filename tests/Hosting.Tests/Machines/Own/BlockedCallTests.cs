@@ -12,7 +12,7 @@ public sealed class BlockedCallTests
     [InlineData("The constructor")]
     [InlineData("Read")]
     [InlineData("Apply")]
-    public async Task A_cancelled_start_names_the_call_and_frees_the_directory_when_that_returns(string member)
+    public async Task A_cancelled_startup_names_the_blocked_call_and_releases_the_directory_when_the_call_returns(string member)
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger(), snapshotEntries: 40);
         await cluster.Any.AddAsync(1);

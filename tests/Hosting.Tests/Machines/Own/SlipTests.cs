@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Machines.Own;
 public sealed class SlipTests
 {
     [Fact]
-    public async Task A_last_piece_that_is_written_with_false_is_kept()
+    public async Task A_last_piece_is_kept_when_WriteNext_writes_it_and_returns_false()
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger { ReturnsWhetherMoreFollows = true });
         await cluster.Any.AddAsync(5);
@@ -16,7 +16,7 @@ public sealed class SlipTests
     }
 
     [Fact]
-    public async Task A_piece_that_no_snapshot_can_hold_halts_its_state_machine_alone_and_mended_code_has_every_record()
+    public async Task A_piece_too_large_for_a_snapshot_halts_only_its_state_machine_and_fixed_code_recovers_every_record()
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger { WritesOnePiece = true, Version = 0 });
         await cluster.Any.AddAsync(1, 17 << 20);
@@ -44,7 +44,7 @@ public sealed class SlipTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, false)]
-    public async Task The_start_warns_of_a_state_machine_whose_replicas_are_not_compared(int version, bool warns)
+    public async Task Startup_warns_about_a_state_machine_whose_replicas_are_not_compared(int version, bool warns)
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger { Version = version });
         await cluster.Any.AddAsync(1);
@@ -53,7 +53,7 @@ public sealed class SlipTests
     }
 
     [Fact]
-    public async Task A_large_state_outlasts_the_snapshots_of_a_halt_and_comes_back_from_a_peer_through_files_that_are_deleted()
+    public async Task A_large_state_survives_snapshots_during_a_halt_and_is_recovered_from_a_peer_leaving_no_temporary_files()
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(3, () => new Ledger());
         await cluster.Any.AddAsync(30, 300_000);
@@ -73,7 +73,7 @@ public sealed class SlipTests
     }
 
     [Fact]
-    public async Task A_lone_node_keeps_a_large_halted_state_through_its_snapshots_and_the_damage_of_one()
+    public async Task A_single_node_keeps_a_large_halted_state_across_snapshots_even_if_one_is_corrupted()
     {
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger());
         await cluster.Any.AddAsync(30, 300_000);

@@ -23,7 +23,7 @@ public sealed class ChangedCodeTests
     }
 
     [Fact]
-    public async Task A_release_whose_replay_cannot_be_checked_runs_and_says_so()
+    public async Task A_release_whose_replay_cannot_be_checked_runs_and_logs_a_warning()
     {
         await using EngineCluster cluster = await StartWithBalanceAsync();
 

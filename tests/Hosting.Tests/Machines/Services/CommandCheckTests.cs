@@ -34,7 +34,7 @@ public sealed class CommandCheckTests
     }
 
     [Fact]
-    public async Task A_check_that_hangs_on_the_pool_holds_up_no_command()
+    public async Task A_check_that_hangs_on_the_thread_pool_blocks_no_command()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
         EmbeddedEngine leader = await cluster.WaitForLeaderAsync();

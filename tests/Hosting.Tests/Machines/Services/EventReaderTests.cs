@@ -10,7 +10,7 @@ namespace DEngine.Hosting.Tests.Services;
 public sealed class EventReaderTests
 {
     [Fact]
-    public async Task A_remote_reader_and_its_buyers_go_on_through_a_lost_leader_without_gap_or_repeat()
+    public async Task A_remote_reader_and_senders_survive_the_loss_of_the_leader_without_gaps_or_duplicates()
     {
         const int Count = 200;
         await using EngineCluster cluster = await StartAsync(3, EngineCluster.Quick);
@@ -60,7 +60,7 @@ public sealed class EventReaderTests
     }
 
     [Fact]
-    public async Task A_reader_that_is_too_far_behind_or_of_another_history_is_told_where_events_are_kept()
+    public async Task A_reader_that_is_too_far_behind_or_from_another_lineage_gets_the_position_where_retained_events_begin()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);

@@ -46,7 +46,7 @@ public sealed class ManyReaderTests
     }
 
     [Fact]
-    public async Task Idle_readers_of_separate_service_clients_leave_room_for_queries()
+    public async Task Idle_readers_of_separate_service_clients_leave_capacity_for_queries()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);
@@ -57,7 +57,7 @@ public sealed class ManyReaderTests
     }
 
     [Fact]
-    public async Task The_waiting_readers_of_a_released_client_leave_room_for_its_queries()
+    public async Task The_waiting_readers_of_a_client_from_an_older_release_leave_capacity_for_its_queries()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);

@@ -9,7 +9,7 @@ public sealed class RolloutRefusalTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_caller_with_new_code_is_told_to_finish_the_rollout_and_that_works(bool isRemote)
+    public async Task A_caller_with_new_code_is_advised_to_finish_the_rollout_and_succeeds_afterwards(bool isRemote)
     {
         await using var cluster = new EngineCluster(3) { StateMachines = { ["till"] = () => new OldTill() } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);

@@ -56,7 +56,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task Only_the_embedding_application_reaches_what_is_not_exposed()
+    public async Task Only_the_embedding_application_can_use_messages_that_are_not_exposed()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);
@@ -88,7 +88,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_cluster_below_the_level_of_services_says_how_to_upgrade()
+    public async Task A_cluster_below_the_feature_level_of_services_reports_how_to_upgrade()
     {
         await using EngineCluster cluster = await StartAsync(1, level: FeatureLevel.Third);
         await using DEngineClient client = cluster.ClientAt(1);
@@ -97,7 +97,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_halted_service_says_so_to_commands_queries_and_readers()
+    public async Task A_halted_service_reports_the_halt_to_commands_queries_and_readers()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);
@@ -112,7 +112,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_remote_caller_leaves_a_node_on_which_alone_the_service_has_halted()
+    public async Task A_remote_caller_fails_over_from_the_only_node_on_which_the_service_has_halted()
     {
         await using EngineCluster cluster = await StartAsync(3, version: 2);
         EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -128,7 +128,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_command_that_a_stuck_handler_holds_back_names_the_handler()
+    public async Task The_error_for_a_command_that_a_stuck_handler_blocks_names_the_handler()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
@@ -140,7 +140,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_remote_caller_learns_nothing_of_a_stuck_handler_by_a_command_that_is_not_exposed()
+    public async Task A_command_that_is_not_exposed_reveals_nothing_about_a_stuck_handler_to_a_remote_caller()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
@@ -151,7 +151,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_client_with_wider_limits_than_its_node_is_told_the_limit_that_it_has_exceeded()
+    public async Task A_client_with_higher_limits_than_its_node_gets_an_error_that_names_the_exceeded_limit()
     {
         await using EngineCluster cluster = await StartAsync(1, options => options.Limits.MaxValueBytes = 4096);
         await using DEngineClient client = cluster.ClientAt(1);
@@ -160,7 +160,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task A_slow_handler_is_never_taken_for_a_full_disk()
+    public async Task A_slow_handler_is_never_reported_as_a_full_disk()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
@@ -201,7 +201,7 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
-    public async Task With_logins_a_caller_uses_what_its_role_grants_and_learns_nothing_else()
+    public async Task With_authentication_a_caller_uses_what_its_role_grants_and_learns_nothing_else()
     {
         await using EngineCluster cluster = await StartAsync(1);
         await SecuredCluster.SecureAsync(cluster.Any);

@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Services;
 public sealed class UncheckedStateTests
 {
     [Fact]
-    public async Task The_start_warns_of_it_and_the_mend_that_it_names_ends_the_halt()
+    public async Task Startup_warns_about_a_computed_property_and_the_suggested_fix_ends_the_halt()
     {
         await using var cluster = new EngineCluster(1) { StateMachines = { ["shop"] = () => new Shop<Basket>(prices => new(prices)) } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
