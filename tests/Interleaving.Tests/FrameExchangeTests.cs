@@ -7,7 +7,7 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
 {
     /// <summary>Each frame is sent once, complete and in order, although the loop keeps appending while the sender runs.</summary>
     [Fact]
-    public void What_was_flushed_is_sent_once_and_in_order() => Interleavings.TryAll(output, "a loop of two passes and a sender", () =>
+    public void Flushed_frames_are_sent_once_and_in_order() => Interleavings.TryAll(output, "a loop of two passes and a sender", () =>
     {
         var frames = new FrameExchange<ExploredThreads>(100, 100);
         var sent = new List<byte>();
@@ -44,7 +44,7 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
     /// directory. The sender uses the current value in its handshake, and repeats the handshake when a new one is due.
     /// </summary>
     [Fact]
-    public void No_frame_leaves_under_another_greeting_than_its_own() => Interleavings.TryAll(output, "a loop that changes its greeting and a sender", () =>
+    public void No_frame_is_sent_under_a_handshake_other_than_its_own() => Interleavings.TryAll(output, "a loop that changes its greeting and a sender", () =>
     {
         var frames = new FrameExchange<ExploredThreads>(100, 100);
         byte said = 1;

@@ -11,7 +11,7 @@ public sealed class InboxTests(ITestOutputHelper output)
 
     /// <summary>The loop's wait never times out here, so an arrival that does not wake it shows up as a deadlock.</summary>
     [Fact]
-    public void An_arrival_wakes_the_loop_and_all_come_out_once_and_in_order() => Interleavings.TryAll(output, "two producers and the loop", () =>
+    public void An_arrival_wakes_the_loop_and_every_item_is_taken_once_and_in_order() => Interleavings.TryAll(output, "two producers and the loop", () =>
     {
         var inbox = new Inbox<ExploredThreads>(100, 100);
         var taken = new List<long>();
@@ -31,7 +31,7 @@ public sealed class InboxTests(ITestOutputHelper output)
     });
 
     [Fact]
-    public void A_peer_that_waits_for_room_gets_it() => Interleavings.TryAll(output, "a peer, room for one frame", () =>
+    public void A_peer_that_waits_for_capacity_gets_it() => Interleavings.TryAll(output, "a peer, room for one frame", () =>
     {
         var inbox = new Inbox<ExploredThreads>(100, 10);
         int taken = 0;
@@ -57,7 +57,7 @@ public sealed class InboxTests(ITestOutputHelper output)
     /// An accepted item gets a response from the node, or on behalf of a stopped node. The sender of a rejected item responds itself.
     /// </summary>
     [Fact]
-    public void Whatever_was_accepted_before_the_end_comes_out() => Interleavings.TryAll(output, "two producers and an end", () =>
+    public void Every_item_accepted_before_the_inbox_closes_is_taken() => Interleavings.TryAll(output, "two producers and an end", () =>
     {
         var inbox = new Inbox<ExploredThreads>(100, 100);
         int accepted = 0;

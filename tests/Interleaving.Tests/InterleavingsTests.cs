@@ -7,7 +7,7 @@ public sealed class InterleavingsTests(ITestOutputHelper output)
 {
     /// <summary>Threads of 3 and 4 steps have 7 choose 3 interleavings.</summary>
     [Fact]
-    public void Every_order_of_the_steps_is_tried_once()
+    public void Every_interleaving_is_tried_once()
     {
         var seen = new HashSet<string>();
         long tried = Interleavings.TryAll(output, "letters", () =>
@@ -19,7 +19,7 @@ public sealed class InterleavingsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_bound_on_preemptions_leaves_out_only_the_orders_that_have_more()
+    public void A_bound_on_preemptions_omits_only_the_interleavings_that_exceed_it()
     {
         List<string> seen = [];
         Interleavings.TryAll(output, "letters", () =>
@@ -31,7 +31,7 @@ public sealed class InterleavingsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_update_that_is_lost_in_some_orders_is_found_and_its_steps_are_named()
+    public void An_update_that_is_lost_in_some_interleavings_is_detected_and_its_steps_are_listed()
     {
         InterleavingException found = Assert.Throws<InterleavingException>(() => Interleavings.TryAll(output, "counter", () =>
         {
@@ -50,7 +50,7 @@ public sealed class InterleavingsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Threads_that_wait_for_one_another_are_found()
+    public void A_deadlock_is_detected()
     {
         InterleavingException found = Assert.Throws<InterleavingException>(() => Interleavings.TryAll(output, "two gates", () =>
         {

@@ -10,7 +10,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
 {
     /// <summary>The loop keeps adding responses while earlier ones are being sent.</summary>
     [Fact]
-    public void Each_answer_is_sent_once_and_whole() => Interleavings.TryAll(output, "the loop and who writes answers", () =>
+    public void Each_response_is_sent_once_and_intact() => Interleavings.TryAll(output, "the loop and who writes answers", () =>
     {
         ResponseExchange<object, ExploredThreads> answers = New();
         int sent = 0;
@@ -43,7 +43,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
 
     /// <summary>Only one request may be in flight here, so the next one is read when the response to the previous one has been sent.</summary>
     [Fact]
-    public void A_request_is_read_when_there_is_room() => Interleavings.TryAll(output, "who reads requests and who writes answers", () =>
+    public void A_request_is_read_when_there_is_capacity() => Interleavings.TryAll(output, "who reads requests and who writes answers", () =>
     {
         ResponseExchange<object, ExploredThreads> answers = New();
         int underWay = 0;
@@ -74,7 +74,7 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void No_task_waits_at_a_connection_that_is_closed(bool isReading) => Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
+    public void No_task_keeps_waiting_on_a_closed_connection(bool isReading) => Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
     {
         ResponseExchange<object, ExploredThreads> answers = New();
         answers.OnRequest();

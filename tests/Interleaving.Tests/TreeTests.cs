@@ -18,14 +18,14 @@ public sealed class TreeTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void A_get_that_holds_nothing_has_a_value_that_was_the_newest_during_the_call(string script) => TryGetting(script, Find);
+    public void A_get_without_a_hold_returns_a_value_that_was_the_newest_during_the_call(string script) => TryGetting(script, Find);
 
     /// <summary>The scripts clean away the key's row, move that row, and clean away the rows of its neighbors in the leaf.</summary>
     [Theory]
     [InlineData("b c|c")]
     [InlineData("a b|c")]
     [InlineData("d e|d")]
-    public void A_cleaning_of_slabs_changes_neither(string script)
+    public void Cleaning_slabs_affects_neither_held_views_nor_gets(string script)
     {
         var alone = new ScriptedWriter();
         alone.Run(script);
@@ -36,10 +36,10 @@ public sealed class TreeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_view_that_is_kept_without_a_hold_is_found() => Interleavings.AssertFound(() => TryHolding("c|c", cell => cell.Peek()));
+    public void A_view_that_is_kept_without_a_hold_is_detected() => Interleavings.AssertFound(() => TryHolding("c|c", cell => cell.Peek()));
 
     [Fact]
-    public void A_hold_that_does_not_look_again_is_found() => Interleavings.AssertFound(() => TryHolding("c|c", cell =>
+    public void A_hold_that_does_not_recheck_the_root_is_detected() => Interleavings.AssertFound(() => TryHolding("c|c", cell =>
     {
         PublishedRoot root = cell.Peek();
         ThreadSet.Step("mark");
@@ -48,7 +48,7 @@ public sealed class TreeTests(ITestOutputHelper output)
     }));
 
     [Fact]
-    public void A_get_that_trusts_an_overwritten_view_is_found() => Interleavings.AssertFound(() => TryGetting("c|c", cell =>
+    public void A_get_that_trusts_an_overwritten_view_is_detected() => Interleavings.AssertFound(() => TryGetting("c|c", cell =>
     {
         PublishedRoot root = cell.Peek();
         _ = TreeReader.TryFind<ExploredThreads>(root.Tree, "c"u8, out long address);
@@ -56,7 +56,7 @@ public sealed class TreeTests(ITestOutputHelper output)
     }));
 
     [Fact]
-    public void A_writer_that_replaces_before_it_notes_is_found() => Interleavings.AssertFound(() => TryHolding("c", cell => cell.Hold(), (slot, view, address) =>
+    public void A_writer_that_replaces_a_slot_before_it_records_the_undo_is_detected() => Interleavings.AssertFound(() => TryHolding("c", cell => cell.Hold(), (slot, view, address) =>
     {
         ThreadSet.Step("replace");
         slot.Leaf.Replace(slot.Found, address);

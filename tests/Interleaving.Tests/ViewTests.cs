@@ -15,7 +15,7 @@ public sealed class ViewTests(ITestOutputHelper output)
     public void A_view_can_read_every_value_of_its_root(string script) => TryOpening(script, writer => writer.Cell.Open(writer.Files.Views, ViewOptions.None));
 
     [Fact]
-    public void A_view_that_takes_its_root_before_it_is_listed_is_found() => Interleavings.AssertFound(() => TryOpening("c", writer =>
+    public void A_view_that_takes_its_root_before_it_is_listed_is_detected() => Interleavings.AssertFound(() => TryOpening("c", writer =>
     {
         PublishedRoot root = writer.Cell.Hold();
         ThreadSet.Step("list the view");
@@ -26,15 +26,15 @@ public sealed class ViewTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void A_get_from_disk_has_a_value_that_was_the_newest_during_the_call(string script) =>
+    public void A_get_from_disk_returns_a_value_that_was_the_newest_during_the_call(string script) =>
         TryLoading(script, writer => writer.Cell.Load(writer.Files.Views, "c"u8));
 
     [Fact]
-    public void A_get_from_disk_without_a_view_is_found() => Interleavings.AssertFound(() => TryLoading("c", writer => writer.Cell.Hold().Find("c"u8)));
+    public void A_get_from_disk_without_a_view_is_detected() => Interleavings.AssertFound(() => TryLoading("c", writer => writer.Cell.Hold().Find("c"u8)));
 
     /// <summary>The loop revokes the view and then retires its value, while the owner reads twice and closes the view too.</summary>
     [Fact]
-    public void A_revocation_lets_a_read_finish_and_refuses_later_ones() => Interleavings.TryAll(output, "a read and a revocation", () =>
+    public void A_revocation_lets_a_read_finish_and_rejects_later_ones() => Interleavings.TryAll(output, "a read and a revocation", () =>
     {
         var writer = new ScriptedWriter();
         StoreView view = writer.Cell.Open(writer.Files.Views, ViewOptions.Revocable);

@@ -18,7 +18,7 @@ public sealed class WatchDispatcherTests(ITestOutputHelper output)
     public void The_first_watch_gets_each_change_once_whenever_it_opens() => TryOpening(node => node.Put("key"));
 
     [Fact]
-    public void A_loop_that_signals_before_it_publishes_is_found()
+    public void A_loop_that_signals_before_it_publishes_is_detected()
     {
         InterleavingException found = Assert.Throws<InterleavingException>(() => TryOpening(node =>
         {
@@ -60,7 +60,7 @@ public sealed class WatchDispatcherTests(ITestOutputHelper output)
     }, PreemptionsMax - 1);
 
     [Fact]
-    public void A_watch_that_opens_during_a_stop_is_refused_or_woken() => Interleavings.TryAll(output, "a stop beside an open", () =>
+    public void A_watch_that_opens_during_a_stop_is_rejected_or_woken() => Interleavings.TryAll(output, "a stop beside an open", () =>
     {
         var node = new Node();
         void Reader()
