@@ -16,7 +16,7 @@ public sealed class AddressTests
     private static readonly ConnectionOptions Patient = new() { ConnectTimeout = Patience.Long };
 
     [Fact]
-    public async Task A_look_up_that_outlasts_the_connect_timeout_is_named_and_its_answer_is_used()
+    public async Task A_DNS_lookup_that_outlasts_the_connect_timeout_is_reported_and_its_result_is_used()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         using var answer = new SemaphoreSlim(0);
@@ -55,7 +55,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task A_name_that_cannot_be_resolved_is_called_so_and_is_asked_for_again()
+    public async Task A_name_that_cannot_be_resolved_is_reported_as_such_and_looked_up_again()
     {
         using Listeners listeners = Listeners.Open([IPAddress.Loopback], 0);
         bool isKnown = false;
@@ -80,7 +80,7 @@ public sealed class AddressTests
 
     /// <summary>This is the tests' only listener that is not limited to loopback. It accepts and serves nothing.</summary>
     [Fact]
-    public async Task The_wildcard_of_IPv6_takes_IPv4_too()
+    public async Task The_IPv6_wildcard_also_listens_on_IPv4()
     {
         using Listeners listeners = Listeners.Open([IPAddress.IPv6Any], 0);
         using var client = new TcpClient(AddressFamily.InterNetwork);

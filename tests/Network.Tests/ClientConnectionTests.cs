@@ -23,7 +23,7 @@ public sealed class ClientConnectionTests
     /// response.
     /// </summary>
     [Fact]
-    public async Task A_damaged_value_costs_its_read_and_a_mistake_costs_the_connection()
+    public async Task A_corrupt_value_fails_only_its_read_and_an_unexpected_exception_closes_the_connection()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));

@@ -46,7 +46,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_answer_that_is_not_read_is_counted(bool isScan)
+    public async Task A_response_that_is_not_read_is_counted(bool isScan)
     {
         for (ulong id = 0; id < 20; id++)
         {
@@ -59,7 +59,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_request_is_counted_whole_before_it_has_arrived()
+    public async Task A_long_request_is_counted_in_full_before_it_has_arrived()
     {
         MessageEncoder.Write(_frames, new ClientGet(1, ReadConsistency.Eventual), new(new byte[MiB]));
         await _pair.Left.SendAsync(_frames.WrittenMemory[..(MiB / 2)]);
@@ -67,7 +67,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Short_reads_that_wait_are_counted_apart_from_long_requests()
+    public async Task Short_reads_that_wait_are_counted_separately_from_long_requests()
     {
         for (ulong id = 0; id < 2000; id++) MessageEncoder.Write(_frames, new ClientGet(id, ReadConsistency.Eventual), new("k"u8));
         await _pair.Left.SendAsync(_frames.WrittenMemory);

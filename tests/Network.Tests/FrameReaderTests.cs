@@ -42,7 +42,7 @@ public sealed class FrameReaderTests
     }
 
     [Fact]
-    public async Task A_frame_above_the_limit_or_damaged_is_an_error_and_what_precedes_it_is_not()
+    public async Task A_frame_above_the_limit_is_an_error_and_the_frames_before_it_are_valid()
     {
         using SocketPair pair = await SocketPair.CreateAsync();
         byte[] good = Frames(1, 50);
@@ -58,7 +58,7 @@ public sealed class FrameReaderTests
     }
 
     [Fact]
-    public async Task A_few_frames_that_are_given_away_do_not_take_the_large_buffer_with_them()
+    public async Task Detaching_a_few_frames_does_not_hand_over_the_large_buffer()
     {
         using SocketPair pair = await SocketPair.CreateAsync();
         byte[] few = Frames(1, 50);

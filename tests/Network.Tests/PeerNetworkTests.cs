@@ -37,7 +37,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    public async Task A_peer_that_does_not_read_costs_a_bounded_amount_and_blocks_nobody()
+    public async Task A_peer_that_does_not_read_uses_bounded_memory_and_does_not_block_the_sender()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var limits = new TransportOptions { PeerPendingBytesMax = 1 << 20, PeerPendingFramesMax = 1000 };
@@ -74,7 +74,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    public async Task A_refusal_is_reported_once_until_it_changes()
+    public async Task A_rejection_is_reported_once_until_it_changes()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var observer = new Observer();
@@ -87,7 +87,7 @@ public sealed class PeerNetworkTests
 
     /// <summary>The old machine has vanished silently, and its connection accepts no more frames. That must not delay the redial.</summary>
     [Fact]
-    public async Task A_peer_that_started_again_elsewhere_is_asked_although_frames_are_under_way_to_the_old_one()
+    public async Task A_peer_that_restarted_elsewhere_is_redialed_although_frames_to_the_old_one_are_in_flight()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { UnacknowledgedTimeout = TimeSpan.FromMinutes(5) });
@@ -111,7 +111,7 @@ public sealed class PeerNetworkTests
 
     /// <summary>Otherwise, in the meantime, a copy of the peer's directory that runs elsewhere would be mistaken for the peer (Z4).</summary>
     [Fact]
-    public async Task The_life_that_has_answered_counts_until_the_address_was_asked_again()
+    public async Task The_incarnation_that_last_responded_stays_current_until_its_address_is_dialed_again()
     {
         Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(50) });
@@ -128,7 +128,7 @@ public sealed class PeerNetworkTests
 
     /// <summary>A node has no need to know what a node of another cluster has in its log (Z6).</summary>
     [Fact]
-    public async Task The_directory_of_a_peer_is_passed_on_though_it_refuses_but_not_that_of_another_cluster()
+    public async Task The_directory_stamp_of_a_peer_that_rejects_the_handshake_is_passed_on_unless_it_is_from_another_cluster()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var observer = new Observer();
@@ -175,7 +175,7 @@ public sealed class PeerNetworkTests
 
     /// <summary>The receiver validates frames against the handshake of their connection.</summary>
     [Fact]
-    public async Task A_frame_waits_for_the_greeting_that_goes_with_it()
+    public async Task A_frame_is_sent_only_after_its_matching_handshake()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var observer = new Observer();
@@ -196,7 +196,7 @@ public sealed class PeerNetworkTests
 
     /// <summary>A task that throws ends silently unless its exception is observed.</summary>
     [Fact]
-    public async Task A_link_that_ends_by_what_nobody_foresaw_says_so()
+    public async Task A_link_that_ends_with_an_unexpected_exception_reports_it()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         var observer = new Observer { OnConnected = () => throw new InvalidOperationException("for the test") };

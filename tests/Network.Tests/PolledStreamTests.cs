@@ -45,7 +45,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_write_that_does_not_fit_arrives_whole_and_the_loop_goes_on_meanwhile()
+    public async Task A_write_that_does_not_fit_arrives_intact_and_the_loop_keeps_running_meanwhile()
     {
         byte[] sent = Bytes(32 << 20);
         Task writing = _stream.WriteAsync(sent).AsTask();
@@ -59,7 +59,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task Closing_ends_what_waits_although_the_loop_hangs()
+    public async Task Closing_fails_pending_reads_and_writes_even_if_the_loop_hangs()
     {
         using var release = new ManualResetEventSlim();
         var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -76,7 +76,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_connection_outlives_its_loop_for_the_last_answers()
+    public async Task A_connection_outlives_its_loop_for_the_last_responses()
     {
         await _alone.DisposeAsync();
         ValueTask<int> reading = _stream.ReadAsync(new byte[2]);

@@ -17,7 +17,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     public void Dispose() => Array.ForEach(_sockets, socket => socket.Dispose());
 
     [Fact]
-    public void Clients_get_so_many_places_and_get_them_again()
+    public void Clients_get_a_limited_number_of_slots_and_freed_slots_are_reused()
     {
         Assert.Equal([true, true, false], _sockets[..3].Select(_places.Take).ToArray());
         _sockets[0].Dispose();
@@ -25,7 +25,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public void A_member_needs_no_place_of_a_client()
+    public void A_member_does_not_use_a_client_slot()
     {
         _places.Take(_sockets[0]);
         _places.OnMember(_sockets[0], new NodeId(2));
@@ -33,7 +33,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public async Task Beyond_them_the_oldest_of_its_own_kind_gives_way()
+    public async Task Beyond_the_client_slots_a_new_connection_evicts_the_oldest_of_its_own_kind()
     {
         foreach ((int number, Socket socket) in _sockets.Index())
         {
@@ -47,7 +47,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public void The_owner_that_has_most_gives_its_oldest_connection_and_does_not_take_it_back()
+    public void The_owner_with_the_most_connections_loses_its_oldest_and_cannot_take_the_slot_back()
     {
         Assert.Equal([true, true, false, true, false, false], ((string[])["noisy", "noisy", "noisy", "quiet", "noisy", "third"]).Select(Admit).ToArray());
         Assert.Equal([0, 2, 4, 5], Closed);
@@ -62,7 +62,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public void A_flood_does_not_push_another_owner_out_of_the_spare_places()
+    public void A_flood_does_not_push_another_owner_out_of_the_spare_slots()
     {
         PortConnectionSlots places = new(clientsMax: 1, spare: 2, socket => new Owner(socket == _sockets[1] ? "root" : null, null));
         foreach (Socket socket in _sockets) places.Take(socket);
@@ -70,7 +70,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public void A_flood_from_its_own_address_closes_neither_an_administrator_nor_a_login_under_way()
+    public void A_flood_from_the_same_address_closes_neither_an_administrator_nor_a_connection_that_is_authenticating()
     {
         PortConnectionSlots places = new(clientsMax: 1, spare: 2, static _ => new Owner(null, "gateway"), isLoggingIn: socket => socket == _sockets[2]);
         foreach (Socket socket in _sockets)
@@ -83,7 +83,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
     }
 
     [Fact]
-    public void The_limit_of_the_process_is_read_and_leaves_a_reserve()
+    public void The_file_descriptor_limit_is_parsed_and_a_reserve_is_kept()
     {
         string[] lines =
         [

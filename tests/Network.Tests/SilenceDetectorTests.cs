@@ -15,7 +15,7 @@ public sealed class SilenceDetectorTests
     [InlineData(0, 0, false)]
     [InlineData(1 << 20, 1, false)]
     [InlineData(1 << 20, 0, true)]
-    public void A_connection_stays_that_is_idle_or_slow_or_whose_reader_is_busy(int sent, int receivedPerTick, bool isHeldUp)
+    public void A_connection_is_kept_if_it_is_idle_or_slow_or_its_reader_is_busy(int sent, int receivedPerTick, bool isHeldUp)
     {
         _watch.Begin(hasReceipts: true);
         _watch.OnSending(sent);
@@ -23,7 +23,7 @@ public sealed class SilenceDetectorTests
     }
 
     [Fact]
-    public void Followers_without_receipts_that_say_nothing_to_each_other_stay_connected()
+    public void Followers_without_receipts_that_send_nothing_to_each_other_stay_connected()
     {
         _watch.Begin(hasReceipts: false);
         Send(MessageKind.PreVoteRequest);
@@ -32,7 +32,7 @@ public sealed class SilenceDetectorTests
     }
 
     [Fact]
-    public void A_peer_without_receipts_that_answers_stays_connected()
+    public void A_peer_without_receipts_that_responds_stays_connected()
     {
         _watch.Begin(hasReceipts: false);
         Assert.Null(TicksUntilGivenUp(tick =>
@@ -43,7 +43,7 @@ public sealed class SilenceDetectorTests
     }
 
     [Fact]
-    public void A_peer_without_receipts_that_answers_only_heartbeats_is_dialled_again_with_growing_patience()
+    public void A_peer_without_receipts_that_responds_only_to_heartbeats_is_redialed_with_a_growing_timeout()
     {
         void AskInVain(int tick)
         {

@@ -76,7 +76,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     async ValueTask IAsyncDisposable.DisposeAsync() => await DisposeAsync();
 
     [Fact]
-    public async Task An_idle_connection_that_a_proxy_has_stalled_is_reported_and_made_again()
+    public async Task An_idle_connection_that_a_proxy_has_stalled_is_reported_and_reestablished()
     {
         using var proxy = new LoopbackProxy(_number);
         await using PeerNetwork network = Dial(proxy);
@@ -91,7 +91,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task One_of_a_peers_two_connections_that_is_dead_in_one_direction_is_made_again(int dead)
+    public async Task One_of_a_peers_two_connections_that_is_dead_in_one_direction_is_reestablished(int dead)
     {
         using var proxy = new LoopbackProxy(_number);
         await using PeerNetwork network = Dial(proxy);
@@ -118,7 +118,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_node_whose_inbox_is_full_says_so_in_its_receipts()
+    public async Task A_node_whose_inbox_is_full_reports_it_in_its_receipts()
     {
         using Socket socket = await GreetAsync(Dialler, Receipt.WireVersion);
         byte[] frame = Frame;

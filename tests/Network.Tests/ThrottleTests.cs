@@ -5,7 +5,7 @@ public sealed class ThrottleTests
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void A_later_fault_of_the_same_source_is_said_and_how_many_were_not()
+    public void A_later_fault_from_the_same_source_is_reported_with_the_number_of_suppressed_ones()
     {
         var throttle = new Throttle<string>(Minute);
         Assert.True(throttle.IsDue("a", default, out int more));
@@ -21,7 +21,7 @@ public sealed class ThrottleTests
     }
 
     [Fact]
-    public void It_remembers_no_more_than_it_may()
+    public void The_throttle_remembers_no_more_keys_than_its_limit()
     {
         var throttle = new Throttle<int>(Minute, keysMax: 3);
         for (int key = 0; key < 3; key++) Assert.True(throttle.IsDue(key, default, out _));
