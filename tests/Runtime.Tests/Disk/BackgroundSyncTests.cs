@@ -77,7 +77,7 @@ public sealed class BackgroundSyncTests : IDisposable
     [InlineData("nothing")]
     [InlineData("a vote")]
     [InlineData("too many entries")]
-    public async Task A_sync_that_fails_ends_the_log_and_the_next_start_knows(string meanwhile)
+    public async Task A_failed_sync_stops_the_log_and_the_next_startup_detects_it(string meanwhile)
     {
         await HangAsync();
         PersistBatch? behind = meanwhile switch

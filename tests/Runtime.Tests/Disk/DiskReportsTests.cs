@@ -16,7 +16,7 @@ public sealed class DiskReportsTests : IDisposable
     private readonly List<string> _told = [];
 
     [Fact]
-    public void A_write_is_told_with_its_sync_and_the_room_only_when_that_has_changed()
+    public void A_write_is_reported_with_its_sync_and_free_space_is_reported_only_when_it_changes()
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         DiskWorker<ScriptedThreads> worker = Create(new LogWorkOptions());

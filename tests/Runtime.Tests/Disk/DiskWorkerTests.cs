@@ -23,7 +23,7 @@ public sealed class DiskWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task What_gathers_while_the_disk_is_busy_shares_one_sync()
+    public async Task Batches_that_queue_up_while_the_disk_is_busy_share_one_sync()
     {
         _log.Hang();
         for (long ticket = 1; ticket <= 10; ticket++) _worker.Submit(new PersistBatch { Ticket = ticket });
@@ -71,7 +71,7 @@ public sealed class DiskWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task Memory_first_acknowledges_what_is_written_and_syncs_behind_it()
+    public async Task Memory_first_acknowledges_a_write_first_and_syncs_it_afterwards()
     {
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 3, TimeSpan.FromMinutes(10), BufferedEntriesMax: 100));
@@ -97,7 +97,7 @@ public sealed class DiskWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task Memory_first_syncs_term_and_vote_before_it_acknowledges_and_so_it_does_beyond_its_limit()
+    public async Task Memory_first_syncs_before_it_acknowledges_a_term_and_vote_or_entries_beyond_its_limit()
     {
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 5, TimeSpan.FromMinutes(10), BufferedEntriesMax: 5));
@@ -116,7 +116,7 @@ public sealed class DiskWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_in_order_is_written_down()
+    public async Task A_clean_shutdown_is_recorded_in_the_log()
     {
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 1000, TimeSpan.FromMinutes(10), BufferedEntriesMax: 1000));
@@ -128,7 +128,7 @@ public sealed class DiskWorkerTests : IDisposable
 
     /// <summary>A stop abandons the thread of a disk that hangs.</summary>
     [Fact]
-    public async Task The_thread_of_the_disk_keeps_no_process_alive()
+    public async Task The_disk_thread_does_not_keep_the_process_alive()
     {
         using var log = new ScriptedLog();
         var isBackground = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -22,7 +22,7 @@ public sealed class FullDiskStopTests : IDisposable
     private readonly ConcurrentQueue<Exception> _failures = new();
 
     [Fact]
-    public async Task A_stop_on_a_full_disk_writes_nothing_newer_than_what_was_refused()
+    public async Task A_stop_on_a_full_disk_writes_nothing_newer_than_the_rejected_batch()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
@@ -39,7 +39,7 @@ public sealed class FullDiskStopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_on_a_full_disk_is_no_fatal_error_when_more_is_queued_behind()
+    public async Task A_stop_on_a_full_disk_is_not_fatal_when_more_batches_are_queued()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
@@ -53,7 +53,7 @@ public sealed class FullDiskStopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_on_a_full_disk_ends_when_what_is_queued_behind_does_not_fit_either()
+    public async Task A_stop_on_a_full_disk_finishes_when_later_batches_do_not_fit_either()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
@@ -67,7 +67,7 @@ public sealed class FullDiskStopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_writes_what_there_is_room_for_again()
+    public async Task A_stop_writes_the_pending_batches_if_there_is_free_space_again()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
@@ -82,7 +82,7 @@ public sealed class FullDiskStopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_drop_that_waits_behind_a_refused_batch_makes_the_room_that_it_needs()
+    public async Task A_drop_that_is_queued_after_a_rejected_batch_frees_the_space_that_the_batch_needs()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = Start(log);

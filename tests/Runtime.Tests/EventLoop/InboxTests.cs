@@ -21,7 +21,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void A_ticket_that_no_one_waits_for_is_no_lag_and_comes_with_the_next_item()
+    public void A_ticket_that_no_one_waits_for_does_not_count_as_lag_and_is_taken_with_the_next_item()
     {
         var inbox = new Inbox<RealThreads>(100, 1000) { WakesForDisk = false };
         inbox.Post(InboxItem.Persisted(1));
@@ -31,7 +31,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public async Task A_full_inbox_refuses_and_says_when_it_has_room_again()
+    public async Task A_full_inbox_rejects_items_and_signals_when_it_has_capacity_again()
     {
         var inbox = new Inbox<RealThreads>(1000, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(500)));
@@ -57,7 +57,7 @@ public sealed class InboxTests
 
     /// <summary>A frame keeps its entire array from being reused.</summary>
     [Fact]
-    public void Frames_count_as_what_they_hold()
+    public void Frames_count_with_the_size_of_the_array_that_they_hold()
     {
         var inbox = new Inbox<RealThreads>(1000, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(InboxItem.PeerFrames(new NodeId(1), default, new byte[60], 1)));
@@ -65,7 +65,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public async Task A_closed_inbox_refuses_wakes_everyone_and_gives_back_what_it_holds()
+    public async Task A_closed_inbox_rejects_new_items_wakes_all_waiters_and_returns_its_remaining_items()
     {
         var inbox = new Inbox<RealThreads>(1, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
@@ -79,7 +79,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public async Task The_consumer_wakes_when_something_comes()
+    public async Task The_consumer_wakes_when_an_item_arrives()
     {
         var inbox = new Inbox<RealThreads>(10, 100);
         var taken = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);

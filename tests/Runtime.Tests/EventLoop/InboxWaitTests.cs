@@ -38,7 +38,7 @@ public sealed class InboxWaitTests
     [InlineData(100, 10, PostResult.Accepted)]
     [InlineData(100, 11, PostResult.Full)]
     [InlineData(0, 500, PostResult.Accepted)]
-    public void Bytes_are_limited_but_for_the_first_and_for_what_is_short(int first, int second, PostResult expected)
+    public void Bytes_are_limited_except_for_the_first_item_and_short_items(int first, int second, PostResult expected)
     {
         ScriptedThreads.Begin();
         for (int round = 0; round < 2; round++)
@@ -49,7 +49,7 @@ public sealed class InboxWaitTests
     }
 
     [Fact]
-    public void A_peer_waits_for_room_only_behind_frames_and_anew_after_each_taking()
+    public void A_peer_waits_for_capacity_only_when_frames_fill_the_inbox_and_can_wait_again_after_each_take()
     {
         ScriptedThreads.Begin();
         _inbox.TryPost(InboxItem.Operation(new OperationWaiter(), new CommandBuffer(new byte[100]), default));
@@ -65,7 +65,7 @@ public sealed class InboxWaitTests
     }
 
     [Fact]
-    public void At_a_closed_inbox_no_peer_waits()
+    public void No_peer_waits_on_a_closed_inbox()
     {
         ScriptedThreads.Begin();
         _inbox.TryPost(Frames(100));

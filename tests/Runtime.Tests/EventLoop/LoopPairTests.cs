@@ -23,7 +23,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 public sealed class LoopPairTests
 {
     [Fact]
-    public async Task Two_loops_form_a_cluster_tell_its_history_and_replicate()
+    public async Task Two_loops_form_a_cluster_report_its_lineage_and_replicate()
     {
         await using var first = new End(1);
         await using var second = new End(2);

@@ -42,7 +42,7 @@ public sealed class LoopReportsTests
     }
 
     [Fact]
-    public void Each_number_has_a_name_a_help_a_metric_and_a_place_of_its_own()
+    public void Each_number_has_its_own_name_help_text_metric_and_position()
     {
         NodeNumber[] all = [.. NodeNumber.All];
         Assert.Equal(Enumerable.Range(0, all.Length), all.Select(number => number.Position));
@@ -52,7 +52,7 @@ public sealed class LoopReportsTests
     }
 
     [Fact]
-    public async Task A_full_disk_and_its_end_are_told()
+    public async Task A_full_disk_and_its_recovery_are_reported()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -68,7 +68,7 @@ public sealed class LoopReportsTests
     }
 
     [Fact]
-    public async Task A_device_with_little_room_has_a_snapshot_written()
+    public async Task A_device_with_little_free_space_triggers_a_snapshot()
     {
         using var log = new ScriptedLog { Free = 8 << 20 };
         await using var alone = new LoopAlone(log);
@@ -77,7 +77,7 @@ public sealed class LoopReportsTests
     }
 
     [Fact]
-    public async Task Damage_that_the_scrub_finds_in_the_log_is_told_and_replaced_by_a_snapshot()
+    public async Task Log_corruption_that_the_scrub_finds_is_reported_and_replaced_by_a_snapshot()
     {
         using var log = new ScriptedLog { Scrubbed = new ScrubStep(7, EndsPass: true, Damage: "for the test", DropThrough: 1) };
         await using var alone = new LoopAlone(log, new NodeLoopOptions { Scrub = Eager });
@@ -90,7 +90,7 @@ public sealed class LoopReportsTests
     }
 
     [Fact]
-    public async Task A_caller_that_has_been_answered_is_flushed_once_after_the_pass()
+    public async Task A_caller_that_got_a_response_is_flushed_once_after_the_pass()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -106,7 +106,7 @@ public sealed class LoopReportsTests
 
     /// <summary>The first three requests arrive in the pass that fails, and the others while it is running.</summary>
     [Fact]
-    public async Task What_had_not_reached_a_node_that_fails_is_told_that_it_was_not_applied()
+    public async Task Requests_that_had_not_reached_a_node_when_it_failed_are_reported_as_not_applied()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log, new NodeLoopOptions { PassItemsMax = 4 }, isStarted: false);
@@ -135,7 +135,7 @@ public sealed class LoopReportsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_loop_that_has_ended_takes_nothing_on_and_shows_nothing(bool hasFailed)
+    public async Task A_loop_that_has_ended_accepts_no_work_and_admits_no_lease_reads(bool hasFailed)
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);

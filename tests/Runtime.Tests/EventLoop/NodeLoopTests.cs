@@ -15,7 +15,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 public sealed class NodeLoopTests
 {
     [Fact]
-    public async Task A_node_alone_elects_itself_and_answers_operations_and_reads()
+    public async Task A_single_node_elects_itself_and_serves_operations_and_reads()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
@@ -26,7 +26,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task Calls_that_are_given_up_do_not_pile_up_before_a_loop_that_hangs()
+    public async Task Cancelled_calls_do_not_pile_up_while_the_loop_hangs()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         using var goOn = new ManualResetEventSlim();
@@ -42,7 +42,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task Many_operations_at_once_are_all_answered()
+    public async Task Many_concurrent_operations_are_all_applied()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         OperationOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(0, 5000).Select(i => alone.PutAsync($"key{i}", "value")));
@@ -51,7 +51,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task A_failed_disk_is_fatal_and_whoever_waits_is_told_that_the_outcome_is_unknown()
+    public async Task A_failed_disk_is_fatal_and_waiting_callers_get_an_unknown_outcome()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -83,7 +83,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task A_full_disk_refuses_writes_and_goes_on_reading()
+    public async Task With_a_full_disk_writes_are_rejected_and_reads_continue()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -117,7 +117,7 @@ public sealed class NodeLoopTests
 
     /// <summary>One pass takes several requests together. The first breaks the node, and no later caller may wait forever.</summary>
     [Fact]
-    public async Task Whoever_waits_behind_what_ends_the_loop_is_answered()
+    public async Task Callers_queued_after_the_request_that_ends_the_loop_get_a_response()
     {
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
@@ -137,7 +137,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task After_a_stop_everything_that_was_taken_on_has_been_answered()
+    public async Task After_a_stop_every_accepted_operation_has_a_response()
     {
         var alone = new LoopAlone(new MemoryLog());
         await alone.PutAsync("a", "1");
@@ -149,7 +149,7 @@ public sealed class NodeLoopTests
     }
 
     [Fact]
-    public async Task A_node_with_a_full_disk_stops_in_order()
+    public async Task A_node_with_a_full_disk_stops_cleanly()
     {
         using var disk = new SimulatedDisk();
         var options = new WriteAheadLogOptions { SegmentBytes = 128 << 10, ZeroAheadBytes = 4096 };

@@ -11,7 +11,7 @@ public sealed class ReplyTableTests
     private readonly Caller _caller = new();
 
     [Fact]
-    public void Each_answer_reaches_its_caller_and_its_place_is_used_again()
+    public void Each_response_reaches_its_caller_and_its_slot_is_reused()
     {
         ulong[] tokens = AddEachKind();
         Assert.Equal([0UL, 1UL, 2UL], tokens);
@@ -28,7 +28,7 @@ public sealed class ReplyTableTests
     }
 
     [Fact]
-    public void A_second_answer_is_a_broken_invariant()
+    public void A_second_response_violates_an_invariant()
     {
         _caller.Token = _table.Add(InboxKind.Operation, _caller, 0);
         Assert.True(_table.IsWaiting(_caller));
@@ -38,7 +38,7 @@ public sealed class ReplyTableTests
     }
 
     [Fact]
-    public void At_the_end_what_has_reached_the_node_is_unknown_and_is_told_once()
+    public void Failing_all_requests_notifies_each_waiting_caller_once_and_writes_get_an_unknown_outcome()
     {
         AddEachKind();
         _table.OnReadResult(_table.Add(InboxKind.Read, new Caller(), 0), ReadStatus.Ready, 1);

@@ -13,7 +13,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 public sealed class StopAndCancelTests
 {
     [Fact]
-    public async Task A_loop_that_was_never_started_lets_go_of_its_storage_and_takes_nothing_on()
+    public async Task A_loop_that_was_never_started_releases_its_storage_and_accepts_no_work()
     {
         await using var alone = new LoopAlone(new MemoryLog(), new NodeLoopOptions { ThreadsEnd = Patience.Long }, isStarted: false);
         await alone.Loop.StopAsync();
@@ -41,7 +41,7 @@ public sealed class StopAndCancelTests
     }
 
     [Fact]
-    public async Task An_operation_that_cannot_commit_is_answered_when_it_is_cancelled_and_the_others_go_on()
+    public async Task An_operation_that_cannot_commit_gets_a_response_when_it_is_cancelled_and_the_others_continue()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -60,7 +60,7 @@ public sealed class StopAndCancelTests
     }
 
     [Fact]
-    public async Task To_cancel_what_has_been_answered_touches_no_later_operation()
+    public async Task Cancelling_a_completed_operation_affects_no_later_one()
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
@@ -75,7 +75,7 @@ public sealed class StopAndCancelTests
     }
 
     [Fact]
-    public async Task A_worker_that_rests_does_not_spin_and_lets_work_and_a_stop_in()
+    public async Task A_paused_worker_does_not_spin_and_accepts_work_and_a_stop()
     {
         const int Spinning = 1000;
         var submissions = new Submissions<int, RealThreads>();

@@ -18,7 +18,7 @@ public sealed class SnapshotWorkerTests : IDisposable
     private readonly ConcurrentQueue<ScrubStep> _scrubbed = new();
 
     [Fact]
-    public async Task A_snapshot_is_saved_and_its_damage_is_found_without_a_request()
+    public async Task A_snapshot_is_saved_and_its_corruption_is_detected_without_a_request()
     {
         SnapshotWorker worker = Create(new ScrubLimits(1 << 30, TimeSpan.FromMilliseconds(1), 1 << 16), result =>
         {
@@ -38,7 +38,7 @@ public sealed class SnapshotWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_worker_may_be_stopped_before_its_start_and_from_its_own_thread()
+    public async Task A_worker_may_be_stopped_before_it_starts_and_from_its_own_thread()
     {
         Create(scrub: null, _results.Enqueue).Stop();
         SnapshotWorker? worker = null;
@@ -55,7 +55,7 @@ public sealed class SnapshotWorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failure_is_told_once_and_a_stop_waits_for_the_thread()
+    public async Task A_failure_is_reported_once_and_a_stop_waits_for_the_thread()
     {
         using var isAtWork = new SemaphoreSlim(0);
         SnapshotWorker worker = Create(scrub: null, _ =>

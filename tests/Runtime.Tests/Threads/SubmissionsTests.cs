@@ -9,7 +9,7 @@ public sealed class SubmissionsTests
     private readonly Submissions<int, ScriptedThreads> _submissions = new();
 
     [Fact]
-    public void What_has_gathered_is_taken_once_in_order_and_without_a_wait()
+    public void Queued_items_are_taken_once_in_order_and_without_a_wait()
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         for (int round = 0; round < 3; round++)
@@ -25,7 +25,7 @@ public sealed class SubmissionsTests
     }
 
     [Fact]
-    public void A_worker_that_waits_is_woken_once_however_much_comes()
+    public void A_waiting_worker_is_woken_once_however_many_items_arrive()
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(() =>
@@ -49,7 +49,7 @@ public sealed class SubmissionsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Waits_are_whole_milliseconds_and_an_hour_at_most(bool rests)
+    public void Waits_are_rounded_up_to_milliseconds_and_last_an_hour_at_most(bool rests)
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         Func<TimeSpan> times = Times(TimeSpan.MaxValue, TimeSpan.FromMilliseconds(1.2), new TimeSpan(1), TimeSpan.Zero, Second);
@@ -61,7 +61,7 @@ public sealed class SubmissionsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_stop_ends_a_wait_and_drops_what_comes_after_it(bool rests)
+    public void A_stop_ends_a_wait_and_drops_later_submissions(bool rests)
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(_submissions.Stop);
@@ -73,7 +73,7 @@ public sealed class SubmissionsTests
     }
 
     [Fact]
-    public void Work_does_not_end_a_rest()
+    public void A_submission_does_not_end_a_pause()
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(() => _submissions.Submit(1));
