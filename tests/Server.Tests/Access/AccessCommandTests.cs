@@ -9,7 +9,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     private const string Root = "--user root:secret:root";
 
     [Fact]
-    public async Task An_operator_turns_logins_on_and_off()
+    public async Task An_operator_enables_and_disables_authentication()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices().WithHttpApi());
         Task<Session> Run(string command, string input = "") => RunAsync(command, cluster.Endpoints[0], input);
@@ -26,7 +26,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_role_is_granted_shown_and_withdrawn()
+    public async Task A_role_is_granted_shown_and_revoked()
     {
         string[] steps =
         [
@@ -66,7 +66,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     [InlineData($"user passwd app {Root}", "standard input")]
     [InlineData($"role grant-permission app all k {Root}", "readwrite")]
     [InlineData($"role grant-permission app read a b --prefix {Root}", "at most one")]
-    public async Task A_refused_command_says_why(string command, string reason)
+    public async Task A_rejected_command_reports_the_reason(string command, string reason)
     {
         Session refused = await RunAsync(command);
         Assert.Equal(2, refused.ExitCode);
@@ -74,7 +74,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_long_command_logs_in_again_when_its_token_has_ended()
+    public async Task A_long_command_authenticates_again_when_its_token_is_no_longer_valid()
     {
         Assert.True(NodeAddress.TryParse(node.Address, out NodeAddress address));
         using ClusterClient client = new([address], TimeSpan.FromMinutes(1), _ => { }) { Login = new("app", SecuredNode.PasswordOf("app")) };

@@ -24,7 +24,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     private IKeyValueClient Store => node.Engine.Client;
 
     [Fact]
-    public async Task Every_route_of_HTTP_lets_in_only_whom_it_should()
+    public async Task Every_HTTP_route_admits_only_authorized_callers()
     {
         using NodeHandle handle = new();
         DEngineOptions options = new();
@@ -53,7 +53,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Every_method_of_gRPC_lets_in_only_whom_it_should()
+    public async Task Every_gRPC_method_admits_only_authorized_callers()
     {
         using NodeHandle handle = new();
         EtcdNode idle = new(handle, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
@@ -81,7 +81,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Every_path_of_the_gateway_lets_in_only_whom_it_should()
+    public async Task Every_gateway_path_admits_only_authorized_callers()
     {
         foreach ((string path, string method) in GatewayPaths.All.Where(route => route.Path.StartsWith("/v3/", StringComparison.Ordinal)))
         {
@@ -101,7 +101,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Every_native_request_lets_in_only_whom_it_should()
+    public async Task Every_native_request_admits_only_authorized_callers()
     {
         Assert.Equal(NativeRequests().Order(), Operations.Native.Keys.Concat(Operations.NativeWithoutCall).Order());
         await SecuredNode.AddUserAsync(Store.Auth, Wrong, new KeyPermission(KeyRange.All, KeyAccess.ReadWrite));

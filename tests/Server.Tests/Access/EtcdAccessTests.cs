@@ -17,7 +17,7 @@ public sealed class EtcdAccessTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData("RoleGrantPermission", "{'name':'app'}", 3, "permission not given")]
     [InlineData("RoleGrantPermission", "{'name':'app','perm':{'key':'Yg==','range_end':'YQ=='}}", 3, "invalid auth management")]
     [InlineData("RoleRevokePermission", "{'role':'app','key':'YQ=='}", 9, "permission is not granted to the role")]
-    public async Task A_refusal_has_the_code_and_the_text_of_etcd(string method, string request, int code, string text) =>
+    public async Task A_rejection_has_etcds_code_and_message(string method, string request, int code, string text) =>
         Assert.Equal((code, $"etcdserver: {text}"), await node.CallAsync($"/etcdserverpb.Auth/{method}", request, await node.TokenOfAsync("root")));
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class EtcdAccessTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData("{'user':null,'password':'hidden'}")]
     [InlineData("{'user':'app','password':hidden}")]
     [InlineData("{'user':'app','password':'hidden\\ud800'}")]
-    public async Task A_malformed_login_is_refused_without_its_password(string body)
+    public async Task A_malformed_authentication_request_is_rejected_without_echoing_its_password(string body)
     {
         (int status, string line) = await node.SendAsync("/login", body, token: null);
         Assert.Equal(400, status);

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Access;
 public sealed class LostPasswordTests
 {
     [Fact]
-    public async Task Recover_gives_root_a_new_password_and_keeps_the_data_and_the_logins()
+    public async Task Recover_gives_root_a_new_password_keeps_the_data_and_leaves_authentication_enabled()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         cluster.Start(1);

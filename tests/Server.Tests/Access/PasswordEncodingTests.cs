@@ -32,7 +32,7 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     [InlineData("utf-16", false, "secret:root", 2)]
     [InlineData("latin1", false, "päss", 2)]
     [InlineData("utf-8", false, "", 2)]
-    public async Task A_login_takes_its_password_from_a_file(string charset, bool hasMark, string text, int exitCode)
+    public async Task The_password_for_authentication_can_come_from_a_file(string charset, bool hasMark, string text, int exitCode)
     {
         Encoding encoding = Encoding.GetEncoding(charset);
         string path = Path.GetTempFileName();
@@ -49,22 +49,22 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     [InlineData("latin1", "päss\r\n")]
     [InlineData("latin1", "café")]
     [InlineData("utf-16", "pass\r\n")]
-    public async Task Any_other_file_is_refused(string charset, string text) =>
+    public async Task A_password_file_in_another_encoding_is_rejected(string charset, string text) =>
         await AssertRefusedAsync("user add new --user root:secret:root", terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
 
     [Theory]
     [InlineData("user add new --user root:secret:root")]
     [InlineData("get own/k --user root")]
-    public async Task So_is_a_terminal_in_another_encoding(string command) => await AssertRefusedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
+    public async Task A_password_from_a_terminal_in_another_encoding_is_rejected(string command) => await AssertRefusedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
 
     [Theory]
     [InlineData("get own/k --user root", "DENGINE_PASSWORD", "p\uFFFDss")]
     [InlineData("get own/k", "DENGINE_USER", "root:p\uFFFDss")]
-    public async Task So_is_a_variable_in_another_encoding(string command, string variable, string value) =>
+    public async Task A_password_from_an_environment_variable_in_another_encoding_is_rejected(string command, string variable, string value) =>
         await AssertRefusedAsync(command, terminal => terminal with { Variable = name => name == variable ? value : null });
 
     [Fact]
-    public void The_prompt_keeps_a_tab_and_takes_back_a_whole_character()
+    public void The_prompt_keeps_a_tab_and_backspace_deletes_an_entire_surrogate_pair()
     {
         StringBuilder typed = new();
         foreach (char sign in "a\t🔑\bb") SecretPrompt.Type(new ConsoleKeyInfo(sign, sign == '\b' ? ConsoleKey.Backspace : ConsoleKey.None, false, false, false), typed);
@@ -75,7 +75,7 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     [InlineData("/login", "user")]
     [InlineData("/v3/auth/authenticate", "name")]
     [InlineData("/v3/auth/user/add", "name")]
-    public async Task JSON_in_another_encoding_is_refused(string path, string field)
+    public async Task JSON_in_another_encoding_is_rejected(string path, string field)
     {
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(path, UriKind.Relative));
         request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes($$"""{"{{field}}":"new","password":"päss"}"""));
@@ -85,7 +85,7 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     }
 
     [Fact]
-    public async Task So_are_such_bytes_in_gRPC_and_in_a_native_login()
+    public async Task A_password_in_another_encoding_is_rejected_in_gRPC_and_in_native_authentication()
     {
         byte[] name = [3, .. "new"u8], password = [4, .. Encoding.Latin1.GetBytes("päss")];
         Assert.False(ClientLogin.TryRead([.. name, .. password], out _, out _));

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Access;
 public sealed class QueryContextTests
 {
     [Fact]
-    public async Task A_query_sees_the_caller_that_a_command_sees_through_every_face()
+    public async Task A_query_sees_the_same_caller_as_a_command_through_every_API()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1);
         await using (var stranger = DEngineClient.Connect(cluster.Endpoints[0])) Assert.Null((await stranger.Service("desk").QueryAsync(new Look())).Caller);
@@ -34,7 +34,7 @@ public sealed class QueryContextTests
     }
 
     [Fact]
-    public async Task The_time_of_a_query_goes_on_at_every_node_and_is_never_before_a_command_that_it_sees()
+    public async Task The_time_of_a_query_advances_at_every_node_and_is_never_before_a_command_that_it_sees()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(3);
         for (uint node = 1; node <= 3; node++)

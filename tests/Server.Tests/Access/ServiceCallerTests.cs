@@ -31,7 +31,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
-    public async Task Each_kind_of_use_needs_its_own_right_at_every_node_and_through_both_faces()
+    public async Task Each_kind_of_access_needs_its_own_permission_at_every_node_through_the_native_and_HTTP_APIs()
     {
         await _cluster[1].Service("shop").SendAsync(new Shop.Buy("tea", Paper: 1));
         await AssertOutcomesAsync("denied, denied, denied");
@@ -52,7 +52,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_reader_ends_with_its_right_and_gets_no_later_event()
+    public async Task A_reader_fails_when_its_permission_is_revoked_and_gets_no_later_event()
     {
         await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Events);
         await _cluster[1].Service("shop").SendAsync(new Shop.Buy("tea"));
@@ -85,7 +85,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_refusal_and_the_audit_log_name_service_and_message()
+    public async Task A_rejection_and_the_audit_log_name_the_service_and_the_message()
     {
         await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Queries, nameof(Shop.CountOf));
         await using (DEngineClient app = Connect(_cluster.Endpoints[0]))

@@ -55,7 +55,7 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
     [InlineData("role grant-permission app all --service seats --message Hold", "limited to one message")]
     [InlineData("role grant-permission app all --service a/b", "letters, digits")]
     [InlineData("role revoke-permission app", "specify KEY")]
-    public async Task A_mistaken_command_says_why(string command, string reason)
+    public async Task An_invalid_command_reports_the_reason(string command, string reason)
     {
         Session refused = await RunAsync(command);
         Assert.Equal(2, refused.ExitCode);
@@ -84,7 +84,7 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
 
     [ReleasedTheory]
     [InlineData("0.3.0")]
-    public async Task A_released_client_still_reads_such_a_role(string release)
+    public async Task A_client_of_an_older_release_still_reads_a_role_with_service_permissions(string release)
     {
         string name = $"of-{release}";
         await SecuredNode.AddUserAsync(Auth, name, new KeyPermission("old-key", KeyAccess.Read));

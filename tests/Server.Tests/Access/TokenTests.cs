@@ -46,7 +46,7 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_token_that_is_no_longer_used_ends_while_its_user_goes_on_with_another()
+    public async Task An_unused_token_expires_while_its_user_keeps_using_another()
     {
         string left = await LogInAsync(1);
         await ForALifetimeAsync(() => UseAsync(1, left));
@@ -58,7 +58,7 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_cut_off_keeps_no_token_alive_and_serves_a_client_that_logs_in_again()
+    public async Task A_node_that_is_cut_off_keeps_no_token_alive_and_serves_a_client_that_authenticates_again()
     {
         string token = await LogInAsync(1);
         await _cluster.StopNodeAsync(2);

@@ -13,7 +13,7 @@ public sealed class EmbeddedExampleTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _example.Dispose();
 
     [Fact]
-    public async Task Each_port_gives_the_answers_of_the_guide()
+    public async Task Each_port_returns_the_responses_that_the_guide_shows()
     {
         await _example.StartAsync(1, 2, 3);
         await _example.UntilAsync("a write", async () => await _example.PutAsync(8081, "users/1", "alice") == (200, "{}"));

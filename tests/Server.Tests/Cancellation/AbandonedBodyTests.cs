@@ -16,7 +16,7 @@ public sealed class AbandonedBodyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_encoder_gets_a_buffer_after_its_client_has_left(bool isHttp2)
+    public async Task An_encoder_gets_a_buffer_after_its_client_has_disconnected(bool isHttp2)
     {
         TaskCompletionSource<int> bufferBytes = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using NodeHandle node = new();

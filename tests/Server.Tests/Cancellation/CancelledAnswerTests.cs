@@ -29,7 +29,7 @@ public sealed class CancelledAnswerTests
     [InlineData("KV/Txn")]
     [InlineData("Watch/Watch")]
     [InlineData("Watch/Watch", true)]
-    public Task A_cancelled_call_of_gRPC_leaves_nothing_behind(string method, bool inFragments = false) =>
+    public Task A_cancelled_gRPC_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
         LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp2], $"/etcdserverpb.{method}", MessageOf(method, inFragments).ToByteArray(), isGrpc: true);
 
     [Theory]
@@ -37,17 +37,17 @@ public sealed class CancelledAnswerTests
     [InlineData("kv/txn")]
     [InlineData("watch")]
     [InlineData("watch", true)]
-    public Task A_cancelled_call_of_the_gateway_leaves_nothing_behind(string method, bool inFragments = false) =>
+    public Task A_cancelled_gateway_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
         LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], $"/v3/{method}", Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(MessageOf(method, inFragments))));
 
     [Theory]
     [InlineData("/scan?prefix=long/")]
     [InlineData("/watch?prefix=long/&from_revision=1&times=true")]
-    public Task A_cancelled_request_of_HTTP_leaves_nothing_behind(string path) => LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
+    public Task A_cancelled_HTTP_request_ends_and_closes_its_view(string path) => LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
 
     /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]
-    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_leaves_nothing_behind() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_ends_and_closes_its_view() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         foreach (int[] keys in Enumerable.Range(0, 2000).Chunk(125)) await cluster.Trusted.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"long/{key}", $"{key % 97}"))));
         RangeRequest sorted = new(All) { SortTarget = RangeRequest.Types.SortTarget.Value, SortOrder = RangeRequest.Types.SortOrder.Descend, Limit = 1500 };
@@ -64,7 +64,7 @@ public sealed class CancelledAnswerTests
 
     /// <summary>Only an open call counts against the node's limits, and keeps the memory that it borrowed for its response.</summary>
     [Fact]
-    public Task A_call_stays_open_while_its_client_does_not_take_an_answer_from_memory() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task A_call_stays_open_while_its_client_does_not_read_an_in_memory_response() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         await cluster.Trusted.PutAsync("key", new byte[60_000]);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
@@ -81,7 +81,7 @@ public sealed class CancelledAnswerTests
 
     /// <summary>The node has no memory for the long value, so it sends that from a view, after the short response that it has buffered.</summary>
     [Fact]
-    public Task A_native_client_that_leaves_among_its_answers_leaves_nothing_behind() => FaceCluster.RunAsync(
+    public Task A_native_client_that_disconnects_between_its_responses_leaves_no_connection_or_view_open() => FaceCluster.RunAsync(
         1,
         options => (options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Backpressure.MaxPendingWriteBytes) = (100, 1 << 16, 1 << 20),
         async cluster =>

@@ -70,7 +70,7 @@ public sealed class AdviceTests
     }
 
     [Fact]
-    public async Task A_failure_of_the_command_line_is_json_if_that_is_asked_for()
+    public async Task A_command_line_failure_is_printed_as_JSON_if_requested()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
         Assert.Equal("failed", CodeOf(await cluster.Run("put", "a", "--file", cluster.DataOf(9), "--json")));
@@ -81,7 +81,7 @@ public sealed class AdviceTests
     }
 
     [Fact]
-    public async Task A_command_says_once_that_it_waits_for_a_frozen_endpoint()
+    public async Task A_command_reports_once_that_it_is_waiting_for_a_frozen_endpoint()
     {
         using TcpListener frozen = new(IPAddress.Loopback, 0);
         frozen.Start();

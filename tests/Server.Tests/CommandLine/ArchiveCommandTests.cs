@@ -33,7 +33,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     public void Dispose() => _node.Dispose();
 
     [Fact]
-    public async Task The_command_that_a_restore_prints_gives_the_other_nodes_the_same_point_although_the_archive_has_gone_on()
+    public async Task The_command_that_a_restore_prints_gives_the_other_nodes_the_same_point_although_the_archive_has_grown()
     {
         long kept = await UntilArchivedAsync(await _node.Put("a", "kept"));
         Session first = await Session.RunWith(["snapshot", "restore", "--from", Archive, "--data-dir", PathOf("db/1"), "--bump-revision", "1000"], endpoints: null, isScreen: true);
@@ -56,7 +56,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Save_writes_a_point_as_a_backup_and_leaves_nothing_beside_it()
+    public async Task Save_writes_a_point_as_a_backup_and_leaves_no_other_files()
     {
         long revision = await _node.Put("a", "1");
         await UntilArchivedAsync(await _node.Put("b", "2"));
@@ -72,7 +72,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_or_missing_file_is_named_by_verify_list_and_restore_and_nothing_is_restored()
+    public async Task A_corrupt_or_missing_file_is_named_by_verify_list_and_restore_and_nothing_is_restored()
     {
         await UntilArchivedAsync(await _node.Put("a", "1"));
         long last = await UntilArchivedAsync(await _node.Put("b", "2"));
@@ -132,7 +132,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_archive_that_is_away_shows_its_age_and_leaves_the_node_alive_and_ready()
+    public async Task A_node_whose_archive_is_unavailable_shows_its_age_and_stays_alive_and_ready()
     {
         long revision = await UntilArchivedAsync(await _node.Put("a", "1"));
         await Waiting.UntilAsync(async () => (await AskAsync("cluster")).Out.Contains($"the archive reaches revision {revision}, and is 0 s behind", StringComparison.Ordinal));
@@ -176,7 +176,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Wrong_use_says_what_to_type_and_leaves_nothing()
+    public async Task A_usage_error_explains_what_to_type_and_creates_no_files()
     {
         (string Command, int ExitCode, string Advice)[] mistakes =
         [

@@ -9,7 +9,7 @@ public sealed class BackupFileTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public void A_backup_has_its_name_when_it_is_complete_and_is_not_replaced_unasked()
+    public void A_backup_gets_its_name_only_when_complete_and_is_replaced_only_on_request()
     {
         string path = Path.Combine(_directory.FullName, "b.snap");
         using (var given = new BackupFile(path, replaces: false))

@@ -28,7 +28,7 @@ public sealed class BumpCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_bump_that_is_no_number_or_out_of_range_is_refused()
+    public async Task A_bump_that_is_not_a_number_or_is_out_of_range_is_rejected()
     {
         await SaveAsync();
         foreach (string bump in (string[])["-1", "1e9", "281474976710000", "9223372036854775807", "99999999999999999999"])

@@ -15,7 +15,7 @@ public sealed class CheckCommandTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_good_configuration_passes_beside_a_running_node_and_nothing_is_written()
+    public async Task A_valid_configuration_passes_while_its_node_is_running_and_nothing_is_written()
     {
         using TcpListener running = new(IPAddress.Loopback, 0);
         running.Start();
@@ -43,7 +43,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task The_mistakes_are_those_that_the_start_prints()
+    public async Task Check_prints_the_same_errors_as_startup()
     {
         Write(_root.Node("node1"));
         await File.WriteAllTextAsync(PathOf("node.pem"), _root.Node("without its key").Pem);
@@ -57,7 +57,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_that_cannot_be_made_is_a_mistake()
+    public async Task A_directory_that_cannot_be_created_is_an_error()
     {
         Write(_root.Node("node1"));
         Session check = await CheckAsync($"cluster.log_dir={Path.Combine(PathOf("ca.pem"), "logs", "deeper")}");
@@ -66,7 +66,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_peers_refuse_is_a_mistake_with_peers_and_an_expired_one_always()
+    public async Task A_certificate_that_peers_would_reject_is_an_error_if_there_are_peers_and_an_expired_one_always_is()
     {
         Write(TestCertificate.Root("other").Client("ada"));
         Session withPeer = await CheckAsync(WithPeer, "cluster.listen_address=127.0.0.1:9081");

@@ -46,7 +46,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
     public async Task Cluster_shows_the_leader() => Assert.Contains("leader node 1", (await Run("cluster")).Out, StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_transfer_without_another_voter_is_refused_with_the_reason() =>
+    public async Task A_transfer_without_another_voter_is_rejected_with_the_reason() =>
         Assert.Contains("no other node to transfer leadership to", (await Run("transfer")).Error, StringComparison.Ordinal);
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
     }
 
     [Fact]
-    public async Task A_frozen_endpoint_costs_neither_the_command_nor_its_certainty()
+    public async Task A_frozen_endpoint_neither_fails_a_command_nor_makes_its_outcome_unknown()
     {
         // The operating system accepts connections for a stopped process, and buffers what arrives.
         using TcpListener frozen = new(IPAddress.Loopback, 0);

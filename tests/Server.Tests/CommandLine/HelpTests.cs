@@ -56,7 +56,7 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public async Task The_overview_has_the_dangerous_commands_apart_and_fits_100_columns()
+    public async Task The_overview_lists_the_dangerous_commands_separately_and_fits_100_columns()
     {
         string overview = await HelpAsync("");
         Assert.Matches(@"(?s)^DEngine is a Raft consensus engine.*services that you\s+write", overview);

@@ -102,7 +102,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Theory]
     [InlineData("TERM", 143)]
     [InlineData("USR1", 138)]
-    public async Task What_a_signalled_shell_leaves_behind_ends_under_the_lock(string signal, int exitCode)
+    public async Task Processes_that_a_signalled_shell_leaves_running_end_while_the_lock_is_held(string signal, int exitCode)
     {
         Write("worker.sh", $"trap 'echo cleans up' TERM; echo $$ >worker; {UntilTold}");
         Process holder = Shell("echo $$ >shell; sh worker.sh; echo too late");
@@ -188,7 +188,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task A_command_runs_for_as_long_as_its_lease_is_renewed_and_is_killed_when_dengine_stands_still()
+    public async Task A_command_runs_for_as_long_as_its_lease_is_renewed_and_is_killed_when_dengine_is_suspended()
     {
         Process holder = Start([RealNode.Executable, "lock", _name, "--ttl", "5", "--", "sh", "-c", $"sleep 5; {TwoProcesses}"]);
         await UntilSaidAsync("began");
@@ -219,7 +219,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task A_signal_to_the_whole_group_reaches_the_command_once()
+    public async Task A_signal_to_the_process_group_reaches_the_command_once()
     {
         Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"for s in USR1 USR2 ALRM; do trap \"echo got $s\" $s; done; {UntilTold}"]);
         await UntilSaidAsync("began");
@@ -269,7 +269,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData(0, "true")]
     [InlineData(5, "./script-here", "5")]
     [InlineData(5, "sh", "-c", "exit $(printf %s $0 | wc -c)", "é€")]
-    public async Task The_command_is_found_and_its_end_is_reported_as_by_a_shell(int exitCode, params string[] command)
+    public async Task The_command_is_found_and_its_exit_code_is_reported_as_a_shell_would(int exitCode, params string[] command)
     {
         Write("true", "a file that is not to take the place of the program");
         Write("script-here", "exit $1");
@@ -279,7 +279,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task The_end_of_the_command_is_noticed_although_the_caller_ignores_SIGCHLD() =>
+    public async Task The_end_of_the_command_is_detected_although_the_caller_ignores_SIGCHLD() =>
         Assert.Equal(7, await ExitCodeAsync(Start(["--ignore-signal=CHLD", .. Lock(), "sh", "-c", "exit 7"])));
 
     [Fact]
@@ -299,7 +299,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Theory]
     [InlineData("DENGINE_USER=app")]
     [InlineData("DENGINE_USER=app:secret:app")]
-    public async Task The_command_gets_the_password_only_when_that_is_asked_for(string user)
+    public async Task The_command_gets_the_password_only_with_keep_password(string user)
     {
         string[] script = ["sh", "-c", "env | grep -c secret:; \"$0\" put own/inner v --timeout 60", RealNode.Executable];
 
@@ -352,7 +352,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Ctrl_Z_suspends_also_a_command_that_ignores_it_and_fg_continues_it()
+    public async Task Ctrl_Z_suspends_even_a_command_that_ignores_it_and_fg_continues_it()
     {
         Write("job.sh", $"trap '' TSTP; echo $$ >worker; {UntilTold}; echo done.");
         Process terminal = await TypeAtTerminalAsync($"{string.Join(' ', Lock())} sh job.sh");
@@ -379,7 +379,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task A_command_that_is_suspended_for_longer_than_its_lock_lasts_is_killed_before_it_can_go_on()
+    public async Task A_command_that_is_suspended_for_longer_than_its_lock_lasts_is_killed_before_it_can_resume()
     {
         Write("job.sh", $"trap '' TSTP; {TwoProcesses}");
         Process terminal = await TypeAtTerminalAsync($"{RealNode.Executable} lock {_name} --ttl 5 -- sh job.sh");

@@ -17,7 +17,7 @@ public sealed class MachineInspectionTests
     private const string Escape = "\u001b[2J";
 
     [Fact]
-    public async Task An_operator_who_reuses_a_key_is_told_that_the_first_command_was_applied()
+    public async Task Reusing_an_idempotency_key_reports_that_the_first_command_was_applied()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         await RunAsync(cluster.Endpoints[0], 0, "call", "shop", "Order", """{"item":"tea","seconds":3600}""", "--idempotency-key", "first");
@@ -65,7 +65,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task A_large_state_is_cut_until_all_of_it_is_asked_for_and_many_timers_are_counted()
+    public async Task A_large_state_is_truncated_unless_all_of_it_is_requested_and_many_timers_are_counted()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         string node = cluster.Endpoints[0];
@@ -83,7 +83,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task A_state_is_that_of_one_entry_and_commands_go_on_while_its_reader_stalls()
+    public async Task A_written_state_is_as_of_one_entry_and_commands_continue_while_its_reader_stalls()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         IServiceClient shop = cluster[1].Service("shop");
@@ -103,7 +103,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task Text_of_users_is_printed_and_not_obeyed()
+    public async Task Control_characters_in_user_text_are_escaped()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         await cluster[1].Service("shop").SendAsync(new Order($"{Escape}\nforged", 3600), $"{Escape}\nforged");
@@ -135,7 +135,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task An_own_state_machine_shows_its_commands_as_bytes_and_no_state()
+    public async Task A_custom_state_machine_shows_its_commands_as_bytes_and_no_state()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         string node = cluster.Endpoints[0];
@@ -146,7 +146,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task A_follower_shows_the_leaders_failure_of_a_handler_and_what_it_says_to_type_works()
+    public async Task A_follower_shows_a_handler_failure_on_the_leader_and_the_suggested_command_works()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, Application(hasMailer: true));
         string follower = cluster.Endpoints[(int)(await cluster.WaitForLeaderAsync()).NodeId % 3];
@@ -162,7 +162,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task A_node_without_a_majority_shows_what_it_holds_and_says_that_it_may_be_behind()
+    public async Task A_node_without_a_majority_shows_its_local_state_and_warns_that_it_may_be_behind()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, Application());
         EmbeddedEngine leader = await cluster.WaitForLeaderAsync();
@@ -186,7 +186,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task A_call_whose_answer_is_lost_is_repeated_at_another_endpoint_and_applied_once()
+    public async Task A_call_whose_response_is_lost_is_retried_at_another_endpoint_and_applied_once()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         using TcpListener proxy = new(IPAddress.Loopback, 0);
@@ -208,7 +208,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task With_logins_on_only_the_right_to_inspect_that_service_shows_it()
+    public async Task With_authentication_showing_a_service_requires_the_permission_to_inspect_it()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
         (string node, StoreAuth auth) = (cluster.Endpoints[0], cluster[1].Client.Auth);
@@ -236,7 +236,7 @@ public sealed class MachineInspectionTests
     }
 
     [Fact]
-    public async Task Without_the_HTTP_API_the_error_says_how_to_turn_it_on()
+    public async Task Without_the_HTTP_API_the_error_explains_how_to_enable_it()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, new EngineServices { StateMachines = { ["shop"] = () => new Shop() } });
         foreach (string[] words in (string[][])[["show", "shop"], ["show", "shop", "--state"], ["log", "shop"], ["call", "shop", "Count"]])

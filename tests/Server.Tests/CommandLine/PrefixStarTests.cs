@@ -16,7 +16,7 @@ public sealed class PrefixStarTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData("get shop/* --prefix", 1)]
     [InlineData("delete shop/* --prefix", 1)]
     [InlineData("revert --prefix shop/* --revision 1 --dry-run", 0)]
-    public async Task A_prefix_that_ends_in_a_star_is_warned_of_and_the_command_runs_as_before(string command, int exitCode)
+    public async Task A_prefix_that_ends_in_a_star_gets_a_warning_and_the_command_still_runs(string command, int exitCode)
     {
         Session session = await RunAsync(command);
 
@@ -32,7 +32,7 @@ public sealed class PrefixStarTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData("put stars/* *")]
     [InlineData("quota remove prefix none/*")]
     [InlineData("quota delete --prefix none/*")]
-    public async Task A_plain_prefix_a_written_key_and_the_way_back_get_no_warning(string command) =>
+    public async Task A_plain_prefix_a_put_and_removing_a_quota_get_no_warning(string command) =>
         Assert.DoesNotContain(Warning, (await RunAsync(command)).Error, StringComparison.Ordinal);
 
     private Task<Session> RunAsync(string command) => Session.Run([.. command.Split(' '), "-e", node.Address, "--user", "root:secret:root", "--timeout", "60"]);

@@ -34,7 +34,7 @@ public sealed class ReachTests
     }
 
     [Fact]
-    public async Task An_order_whose_leader_cannot_be_reached_names_that_address()
+    public async Task An_admin_request_whose_leader_cannot_be_reached_names_that_address()
     {
         using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -51,7 +51,7 @@ public sealed class ReachTests
     }
 
     [Fact]
-    public async Task A_command_that_waits_for_a_name_server_says_so()
+    public async Task A_command_that_times_out_on_a_DNS_lookup_reports_that_cause()
     {
         var answer = new TaskCompletionSource<IPAddress[]>();
         using ClusterClient client = new([new NodeAddress("slow.test", 9081)], TimeSpan.FromMilliseconds(600), _ => { })
@@ -64,7 +64,7 @@ public sealed class ReachTests
     }
 
     [Fact]
-    public async Task Both_ports_answer_at_every_address_of_localhost_also_after_empty_lines()
+    public async Task Both_ports_respond_at_every_address_of_localhost_even_after_leading_empty_lines()
     {
         using var cluster = new RealCluster(nodes: 1);
         int port = IPEndPoint.Parse(cluster.Addresses[0]).Port;

@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.CommandLine;
 public sealed class ReadyCommandTests
 {
     [Fact]
-    public async Task The_exit_code_tells_a_ready_node_from_one_without_a_majority_and_from_none()
+    public async Task The_exit_code_distinguishes_a_ready_node_from_one_without_a_majority_and_from_an_unreachable_one()
     {
         using RealCluster cluster = await RealCluster.StartAsync(2, RealCluster.DefaultTimeouts);
         string first = cluster.Addresses[0];
@@ -21,5 +21,5 @@ public sealed class ReadyCommandTests
     [InlineData("127.0.0.1:1,2")]
     [InlineData("https://127.0.0.1:1")]
     [InlineData("no address")]
-    public async Task Anything_but_one_address_in_clear_text_is_wrong_use(string address) => Assert.Equal(2, (await Session.Run("ready", address)).ExitCode);
+    public async Task Anything_but_a_single_plaintext_address_is_a_usage_error(string address) => Assert.Equal(2, (await Session.Run("ready", address)).ExitCode);
 }

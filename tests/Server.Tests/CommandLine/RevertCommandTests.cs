@@ -15,11 +15,11 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
 
     [Fact]
     [Trait("Size", "Long")]
-    public Task A_hundred_thousand_deleted_keys_come_back() => Deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows(100_000);
+    public Task A_hundred_thousand_deleted_keys_are_restored() => Deleted_keys_are_restored_while_other_writers_continue_and_a_view_follows(100_000);
 
     [Theory]
     [InlineData(12_000)]
-    public async Task Deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows(int count)
+    public async Task Deleted_keys_are_restored_while_other_writers_continue_and_a_view_follows(int count)
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(3);
         IKeyValueClient store = cluster[1].Client;
@@ -71,7 +71,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     }
 
     [Fact]
-    public async Task It_says_what_to_stop_under_Kubernetes_and_fails_with_the_keys_that_a_collector_deletes_again()
+    public async Task Revert_explains_what_to_stop_under_Kubernetes_and_fails_with_the_keys_that_a_collector_deletes_again()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         IKeyValueClient store = cluster[1].Client;
@@ -96,7 +96,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData("yes\n", "old")]
     [InlineData("\n", "new")]
     [InlineData("", "new")]
-    public async Task At_a_terminal_it_asks_and_keeps_what_was_written_while_it_asked(string answer, string expected)
+    public async Task At_a_terminal_revert_asks_for_confirmation_and_keeps_what_was_written_meanwhile(string answer, string expected)
     {
         string prefix = $"ask{answer.Length}/";
         await node.Put($"{prefix}busy", "old");
@@ -127,7 +127,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData("--prefix p/ --revision 1 --history 1 --yes", "--lineage requires --from")]
     [InlineData("--prefix p/ --revision 1 --archive-key k --yes", "--archive-key applies only to an archive")]
     [InlineData("--prefix p/ --revision 1 --from ftp://host/a --yes", "Specify a directory, or s3://")]
-    public async Task Wrong_use_says_what_to_type(string arguments, string words)
+    public async Task A_usage_error_explains_what_to_type(string arguments, string words)
     {
         Session session = await Run(["revert", .. arguments.Split(' ')]);
 
@@ -136,7 +136,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     }
 
     [Fact]
-    public async Task A_revert_needs_the_callers_own_right_to_read_and_write()
+    public async Task A_revert_needs_the_callers_own_permission_to_read_and_write()
     {
         IKeyValueClient store = secured.Engine.Client;
         await SecuredNode.AddUserAsync(store.Auth, "reader", new KeyPermission(KeyRange.Prefix("own/"), KeyAccess.Read));
@@ -157,7 +157,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     }
 
     [Fact]
-    public async Task When_history_is_gone_the_archive_has_the_old_values_also_those_above_the_default_limit()
+    public async Task When_history_is_gone_the_archive_has_the_old_values_including_those_above_the_default_limit()
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("dengine-revert-test-");
         using ServedNode archived = new()

@@ -63,7 +63,7 @@ public sealed class ServiceOrderTests
     }
 
     [Fact]
-    public async Task An_order_that_does_not_say_which_failures_it_means_is_refused()
+    public async Task An_admin_request_that_does_not_specify_which_failures_it_targets_is_rejected()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, _till.Services.WithHttpApi());
         string node = cluster.Endpoints[0];
@@ -83,7 +83,7 @@ public sealed class ServiceOrderTests
     }
 
     [Fact]
-    public async Task Keys_and_errors_of_calls_and_timers_are_printed_and_not_obeyed()
+    public async Task Control_characters_in_the_keys_and_errors_of_calls_and_timers_are_escaped()
     {
         const string Text = "\u009b2J\u202e", Lines = "\u001b[2J\nforged";
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, _till.Services.WithHttpApi());
@@ -109,7 +109,7 @@ public sealed class ServiceOrderTests
     }
 
     [Fact]
-    public async Task The_right_to_inspect_gives_no_order()
+    public async Task The_permission_to_inspect_allows_no_admin_request()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, _till.Services.WithHttpApi());
         (string node, StoreAuth auth) = (cluster.Endpoints[0], cluster[1].Client.Auth);
@@ -124,7 +124,7 @@ public sealed class ServiceOrderTests
     }
 
     [Fact]
-    public async Task An_address_that_lacks_an_order_is_named_as_too_old_or_the_wrong_port()
+    public async Task An_endpoint_that_lacks_an_admin_request_is_reported_as_an_older_release_or_a_monitoring_port()
     {
         int port = FreePorts.Take(1)[0];
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(

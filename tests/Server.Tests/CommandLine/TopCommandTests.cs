@@ -10,7 +10,7 @@ public sealed class TopCommandTests
 {
     [Theory]
     [Faces]
-    public Task The_prefixes_with_most_requests_bytes_and_errors_are_named_whatever_the_face(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         IKeyValueClient client = cluster.Connect(face);
         for (int i = 0; i < 2; i++) await cluster.Trusted.PutAsync($"blobs/{i}", new byte[25_000]);
@@ -32,7 +32,7 @@ public sealed class TopCommandTests
     });
 
     [Fact]
-    public Task An_administrator_sees_the_users_of_all_nodes_as_text_and_is_told_of_a_node_that_is_missing() => FaceCluster.RunAsync(3, configure: null, async cluster =>
+    public Task An_administrator_sees_the_users_of_all_nodes_as_escaped_text_and_a_missing_node_is_reported() => FaceCluster.RunAsync(3, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         (string leader, uint follower) = (cluster.Nodes.Endpoints[(int)cluster.Leader.NodeId - 1], cluster.Follower.NodeId);

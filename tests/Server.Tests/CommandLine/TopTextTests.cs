@@ -54,7 +54,7 @@ public sealed class TopTextTests
     }
 
     [Fact]
-    public void The_answer_of_release_0_4_is_shown()
+    public void A_response_from_release_0_4_is_shown()
     {
         const string Rates = """{"requests":5,"bytes":50,"errors":0,"mostly":"/put"}""";
         TopResponse top = JsonSerializer.Deserialize(

@@ -15,7 +15,7 @@ public sealed class TruthTests
     [InlineData("STOP", true, "did not respond")]
     [InlineData("STOP", false, "did not respond")]
     [Trait("Size", "Long")]
-    public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
+    public async Task With_two_of_three_nodes_down_every_command_reports_what_is_missing(string signal, bool leaderIsLeft, string sign)
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: leaderIsLeft ? 3 : 1);
 
@@ -39,7 +39,7 @@ public sealed class TruthTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_write_that_has_no_way_to_a_majority_is_refused_for_certain(int leader)
+    public async Task A_write_that_cannot_reach_a_majority_is_rejected_with_a_definite_outcome(int leader)
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 2, leader);
         await using DEngineClient client =

@@ -68,7 +68,7 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("put")]
     [InlineData("help")]
     [InlineData("true")]
-    public async Task A_word_that_parsers_know_is_a_key_and_a_value(string word)
+    public async Task A_word_that_is_special_to_argument_parsers_works_as_a_key_and_a_value(string word)
     {
         Assert.StartsWith("swapped", (await Run("cas", word, "--absent", word)).Out, StringComparison.Ordinal);
         Assert.StartsWith("written", (await Run("put", word, word)).Out, StringComparison.Ordinal);
@@ -190,14 +190,14 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("shown\rhidden", @"$'shown\rhidden'")]
     [InlineData("\u009b2J", @"$'\xc2\x9b2J'")]
     [InlineData("$'plain'", @"$'$\'plain\''")]
-    public async Task A_value_on_a_screen_keeps_its_lines_and_no_other_control(string value, string shown)
+    public async Task A_value_on_a_terminal_keeps_its_line_breaks_and_has_other_control_characters_escaped(string value, string shown)
     {
         await Run("put", "screen", value);
         Assert.Equal(shown, (await OnScreen("get", "screen", "--raw")).Out);
     }
 
     [Fact]
-    public async Task Json_and_messages_on_a_screen_hold_no_control()
+    public async Task Json_and_messages_on_a_terminal_contain_no_control_characters()
     {
         const string Text = "a\e]0;title\a\u202E\u2066\U000E0041";
         await Run("put", "json", Text);

@@ -17,7 +17,7 @@ public sealed class WalCommandTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task Every_record_has_a_line_while_the_node_has_the_directory()
+    public async Task Every_record_gets_a_line_even_while_the_node_holds_the_directory()
     {
         using var disk = new RealDisk(_directory.FullName);
         using WriteAheadLog log = Write(disk);
@@ -47,7 +47,7 @@ public sealed class WalCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task The_summary_says_while_the_node_is_recovering()
+    public async Task The_summary_reports_when_the_node_is_recovering()
     {
         using var disk = new RealDisk(_directory.FullName);
         using WriteAheadLog log = Write(disk);
@@ -66,7 +66,7 @@ public sealed class WalCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Damage_is_exit_code_1_and_says_where()
+    public async Task Corruption_is_exit_code_1_and_its_location_is_reported()
     {
         using (var disk = new RealDisk(_directory.FullName)) Write(disk).Dispose();
         string file = Path.Combine(_directory.FullName, "wal-0000000000000001.log");
@@ -87,7 +87,7 @@ public sealed class WalCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_that_is_none_is_exit_code_2()
+    public async Task A_path_that_is_not_a_data_directory_is_exit_code_2()
     {
         Session empty = await Session.Run("wal", "inspect", _directory.FullName);
         Assert.Equal(2, empty.ExitCode);

@@ -27,7 +27,7 @@ public sealed class WrongUseTests : IDisposable
     [InlineData("join")]
     [InlineData("promote")]
     [InlineData("remove", "four")]
-    public async Task Wrong_use_is_exit_code_2_and_says_what_to_do(params string[] arguments)
+    public async Task A_usage_error_is_exit_code_2_with_a_message_and_no_stack_trace(params string[] arguments)
     {
         // A command that is let through by mistake must not reach a cluster that runs on this machine.
         using Socket own = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -42,7 +42,7 @@ public sealed class WrongUseTests : IDisposable
 
     /// <summary>The first endpoint is down. The next node used to discard its own entries instead.</summary>
     [Fact]
-    public async Task An_order_that_cannot_be_taken_back_goes_to_one_node_that_is_named()
+    public async Task An_irreversible_admin_request_must_name_a_single_node()
     {
         using Socket other = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         other.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -65,7 +65,7 @@ public sealed class WrongUseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cluster_that_is_not_there_is_exit_code_3()
+    public async Task An_unreachable_cluster_is_exit_code_3()
     {
         Session session = await Session.Run("put", "k", "v", "--timeout", "60", "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]}");
         Assert.Equal(3, session.ExitCode);
@@ -73,7 +73,7 @@ public sealed class WrongUseTests : IDisposable
     }
 
     [Fact]
-    public async Task Every_mistake_of_a_configuration_has_a_line()
+    public async Task Every_configuration_error_gets_its_own_line()
     {
         string config = Path.Combine(_directory.FullName, "n1.toml");
         await File.WriteAllTextAsync(config, "[cluster]\nnode_id = 0\nlisten_adress = \"127.0.0.1:1\"\n");
@@ -106,7 +106,7 @@ public sealed class WrongUseTests : IDisposable
     }
 
     [Fact]
-    public async Task The_demo_tells_its_story_and_succeeds()
+    public async Task The_demo_runs_and_succeeds()
     {
         Session session = await Session.Run("demo");
         Assert.True(session.ExitCode == 0, session.Out + session.Error);

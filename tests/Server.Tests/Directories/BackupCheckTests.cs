@@ -29,7 +29,7 @@ public sealed class BackupCheckTests : IDisposable
     [Theory]
     [InlineData("restore")]
     [InlineData("inspect")]
-    public async Task A_command_tells_etcds_snapshot_from_damage(string command)
+    public async Task A_command_distinguishes_an_etcd_snapshot_from_corruption(string command)
     {
         await WriteEtcdSnapshotAsync();
         Session refused = await Session.Run(["snapshot", command, Backup, .. command == "restore" ? ["--data-dir", Restored] : (string[])[]]);
@@ -38,7 +38,7 @@ public sealed class BackupCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task An_embedded_restore_tells_etcds_snapshot_from_damage()
+    public async Task An_embedded_restore_distinguishes_an_etcd_snapshot_from_corruption()
     {
         await WriteEtcdSnapshotAsync();
         InvalidDataException refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(Restored));
@@ -47,7 +47,7 @@ public sealed class BackupCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_that_no_node_can_start_from_is_refused_by_the_command_and_restored_with_a_warning_by_an_application()
+    public async Task A_backup_that_no_node_can_start_from_is_rejected_by_the_command_and_restored_with_a_warning_by_an_application()
     {
         var bytes = new ArrayBufferWriter<byte>();
         var encoder = new SnapshotEncoder(new LogPosition(Term: 1, Index: 7), FeatureLevel.Newest);
@@ -63,7 +63,7 @@ public sealed class BackupCheckTests : IDisposable
 
     /// <summary>Below level 0.2, only the application's code can read its state machines.</summary>
     [Fact]
-    public async Task An_embedded_restore_of_a_sound_backup_warns_of_nothing_and_makes_each_state_machine_once()
+    public async Task An_embedded_restore_of_a_valid_backup_logs_no_warning_and_creates_each_state_machine_once()
     {
         await using (EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(
             _root.Path, new EngineServices { StateMachines = { ["sum"] = () => new Sum() }, KnownLevel = FeatureLevel.First }))

@@ -22,7 +22,7 @@ public sealed class EmptyStartTests : IDisposable
     [InlineData("restore' again", "1/snapshot-0000000000000009-0000000000000001-0000000000001000-0badcafe.part")]
     [InlineData("restore' again", "1/snapshot-new", "1/values.scratch")]
     [InlineData("Move it back", "1.before-recover/identity", "1.recover-abc/restored/LOCK")]
-    public async Task Other_data_or_half_of_some_is_refused_again_and_again_and_stays(string words, params string[] files)
+    public async Task Foreign_or_incomplete_data_fails_every_startup_and_is_left_in_place(string words, params string[] files)
     {
         Put(files);
         for (int start = 0; start < 2; start++)
@@ -31,7 +31,7 @@ public sealed class EmptyStartTests : IDisposable
     }
 
     [Fact]
-    public async Task The_files_of_a_volume_and_of_the_operator_do_not_stop_a_start()
+    public async Task The_files_of_a_volume_and_of_the_operator_do_not_prevent_startup()
     {
         Put("1/lost+found/12/identity", "1/.snapshots/1/identity", "1/.keep", "1/node.toml", "1/identity.pem", "1/d.log", "1/certs/ca.pem", "1/before-recover/identity",
             "1.before-recover/identity", "2/identity", "monday.backup");
@@ -44,7 +44,7 @@ public sealed class EmptyStartTests : IDisposable
     }
 
     [Fact]
-    public async Task An_embedded_restore_keeps_a_node_off_until_it_has_the_whole_backup_and_writes_nothing_beside_the_directory()
+    public async Task An_embedded_restore_marks_the_directory_as_unfinished_until_it_has_the_complete_backup_and_writes_nothing_outside_it()
     {
         Pipe pipe = new();
         Task<long> restore = EmbeddedEngine.RestoreSnapshotAsync(pipe.Reader.AsStream(), _root.Path, 1);

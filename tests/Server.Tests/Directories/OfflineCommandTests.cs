@@ -32,7 +32,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [StraceFact]
-    public async Task A_killed_restore_is_refused_by_a_start_and_can_be_run_again()
+    public async Task A_killed_restore_prevents_startup_and_can_be_run_again()
     {
         Directory.Delete(Root, recursive: true);
         Assert.True(await IsKilledAtAsync("rename", 1, "snapshot", "restore", Backup, "--config", Config));
@@ -42,7 +42,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     }
 
     [StraceFact]
-    public async Task A_killed_reset_is_refused_by_a_start_and_can_be_run_again()
+    public async Task A_killed_reset_prevents_startup_and_can_be_run_again()
     {
         string log = Directory.GetFiles(Data, "wal-*.log").Single();
         Assert.Equal(137, (await RunAsync("strace", "-f", "-o", "/dev/null", "-P", log, "-e", "inject=/^unlink:signal=KILL", RealNode.Executable, "reset", "--config", Config, "--yes")).ExitCode);
@@ -133,7 +133,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     }
 
     [SmallDiskFact]
-    public async Task The_commands_and_a_start_work_on_a_mount_point_under_a_read_only_parent()
+    public async Task The_commands_and_startup_work_on_a_mount_point_under_a_read_only_parent()
     {
         const string Script = """
             set -e; cd "$DATA"; mkdir lost+found; rm filler

@@ -35,7 +35,7 @@ public sealed class ArchiveReaderTests
     }
 
     [Fact]
-    public async Task A_reader_says_that_it_waits_for_a_busy_server_and_goes_on_when_that_is_back()
+    public async Task A_reader_warns_that_it_is_waiting_for_a_busy_server_and_continues_when_the_server_recovers()
     {
         ConcurrentQueue<string> warnings = [];
         using ScriptedServer server = new(_ => warnings.IsEmpty ? (503, ScriptedServer.Error("SlowDown")) : (200, ScriptedServer.EmptyListing));
@@ -45,7 +45,7 @@ public sealed class ArchiveReaderTests
     }
 
     [Fact]
-    public async Task A_wait_ends_with_the_token_or_with_the_patience()
+    public async Task A_wait_ends_on_cancellation_or_timeout()
     {
         using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
         using CancellationTokenSource stop = new();
@@ -72,7 +72,7 @@ public sealed class ArchiveReaderTests
     [InlineData(403, "AccessDenied")]
     [InlineData(404, "NoSuchBucket")]
     [InlineData(200, "")]
-    public async Task A_mistake_is_not_waited_for(int status, string code)
+    public async Task A_permanent_error_is_not_retried(int status, string code)
     {
         using ScriptedServer server = new(_ => (status, code.Length == 0 ? "Welcome" : ScriptedServer.Error(code)));
         foreach (string location in (string[])[server.Location, $"s3://backups?endpoint={AwsEnvironment.ClosedEndpoint}"])

@@ -93,7 +93,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Beside_a_certificate_the_option_takes_its_private_key_and_the_key_file_in_any_order()
+    public async Task With_a_certificate_the_key_option_takes_its_private_key_and_the_archive_key_file_in_any_order()
     {
         await StartAsync(Keys);
         await PutAsync(Secret);
@@ -106,7 +106,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Points_from_before_the_first_key_and_the_second_stay_restorable_and_clear_files_are_mentioned()
+    public async Task Points_from_before_the_first_key_and_the_second_stay_restorable_and_unencrypted_files_are_reported()
     {
         List<long> revisions = [];
         for (int keys = 0; keys <= 2; keys++)
@@ -133,7 +133,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_leader_with_a_key_merges_clear_runs_into_an_encrypted_file()
+    public async Task A_leader_with_a_key_merges_unencrypted_runs_into_an_encrypted_file()
     {
         await StartAsync(keys: null);
         await PutAsync("first");
@@ -150,7 +150,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_changed_byte_in_any_file_is_named_and_gives_no_state()
+    public async Task A_changed_byte_in_any_file_is_reported_and_no_state_is_restored_from_it()
     {
         await StartAsync(Keys);
         await PutAsync("first");
@@ -173,7 +173,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Below_level_0_5_a_key_is_refused_and_the_steps_that_the_refusal_names_lead_to_encryption()
+    public async Task Below_level_0_5_a_key_is_rejected_and_the_steps_in_the_error_lead_to_encryption()
     {
         await StartAsync(keys: null, FeatureLevel.Fourth);
         await PutAsync("old");
@@ -198,7 +198,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_does_not_start_without_its_key_file_and_does_not_repeat_a_key_in_the_setting()
+    public async Task A_node_does_not_start_without_its_key_file_and_does_not_echo_a_key_pasted_into_the_setting()
     {
         string line = KeyFile.Read(Keys).Newest.ToLine();
         Assert.Matches("The key file .* does not exist", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(PathOf("none")))).Message);

@@ -36,7 +36,7 @@ public sealed class EncryptedFileTests : IDisposable
     [Theory]
     [InlineData(3 * Segment)]
     [InlineData((2 * Segment) + 100)]
-    public void A_file_that_is_changed_cut_extended_reordered_or_renamed_is_named(int length)
+    public void A_file_that_is_changed_truncated_extended_reordered_or_renamed_is_rejected_and_named(int length)
     {
         using EncryptedArchive archive = Open(KeyFile.Add(Keys));
         archive.Write("1-1-1/other", Files.Random(length));
@@ -83,7 +83,7 @@ public sealed class EncryptedFileTests : IDisposable
     }
 
     [Fact]
-    public void A_line_that_is_no_key_is_named_by_its_number_and_the_file_is_left_alone()
+    public void A_line_that_is_not_a_key_is_reported_by_its_number_and_the_file_is_left_unchanged()
     {
         string line = KeyFile.Add(Keys).Newest.ToLine();
         foreach (string wrong in (string[])[line[..^1], line[..^1] + (line[^1] == '0' ? '1' : '0'), line + line, line[17..], "[cluster]"])

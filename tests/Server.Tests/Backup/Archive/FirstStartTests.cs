@@ -23,7 +23,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_plain_node_that_begins_with_less_than_its_archive_serves_and_says_so_once_it_can_list_it()
+    public async Task A_plain_node_that_starts_with_less_than_its_archive_serves_and_warns_once_it_can_list_the_archive()
     {
         (string lineage, _) = await RunFirstClusterAsync();
         Directory.Move(Archive, Archive + "-away");
@@ -37,7 +37,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Neither_a_start_that_is_meant_nor_a_wiped_member_raises_the_alert()
+    public async Task Neither_an_intentionally_empty_first_startup_nor_a_wiped_member_raises_the_alert()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
@@ -59,7 +59,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_an_empty_node_is_refused_and_can_still_be_restored()
+    public async Task Under_the_chart_an_empty_node_does_not_start_and_can_still_be_restored()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
@@ -73,7 +73,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_an_earlier_point_needs_the_lineage_named_and_the_name_excuses_no_later_rebuild()
+    public async Task Under_the_chart_starting_from_an_earlier_point_requires_naming_the_lineage_which_exempts_no_later_rebuild()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, long revision) = await RunFirstClusterAsync();
@@ -103,7 +103,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task An_archive_that_is_away_holds_a_first_start_under_the_chart_and_no_later_one()
+    public async Task Under_the_chart_an_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
     {
         if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(Settings, nodes: 1);

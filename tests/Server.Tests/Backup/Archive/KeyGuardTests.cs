@@ -42,7 +42,7 @@ public sealed class KeyGuardTests : IDisposable
     }
 
     [Fact]
-    public void A_leader_that_may_not_read_the_archive_goes_on_and_warns_once()
+    public void A_leader_that_may_not_read_the_archive_continues_and_warns_once()
     {
         _ = WriteFull(keys: null, day: 1);
         var denied = new IOException("Access is denied.", new UnauthorizedAccessException());
@@ -54,7 +54,7 @@ public sealed class KeyGuardTests : IDisposable
     }
 
     [Fact]
-    public void A_leader_without_a_key_does_not_take_a_failed_read_for_a_clear_archive()
+    public void A_leader_without_a_key_does_not_mistake_a_failed_read_for_an_unencrypted_archive()
     {
         _ = WriteFull(_otherKey, day: 1);
         using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, new IOException("Stale file handle")), keys: null, "");

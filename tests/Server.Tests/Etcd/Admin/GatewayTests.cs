@@ -17,7 +17,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     private GatewayClient Gateway => node.Gateway;
 
     [Fact]
-    public async Task An_answer_has_the_fields_own_names_numbers_as_strings_and_no_zeroes()
+    public async Task A_response_uses_the_original_field_names_has_numbers_as_strings_and_omits_zeroes()
     {
         long revision = await node.Engine.Client.PutAsync("foo", "bar");
 
@@ -62,7 +62,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     }
 
     [Fact]
-    public async Task A_watch_goes_on_after_its_body_has_ended_and_sends_a_chunk_for_each_answer()
+    public async Task A_watch_continues_after_its_request_body_has_ended_and_sends_a_chunk_for_each_response()
     {
         using HttpResponseMessage watch = await Gateway.OpenAsync("/v3/watch", "{'create_request':{'key':'dw==','filters':[]}}");
         using StreamReader lines = new(await watch.Content.ReadAsStreamAsync());
@@ -122,7 +122,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     }
 
     [Fact]
-    public async Task Version_and_health_are_etcds_and_the_released_check_keeps_its_answer()
+    public async Task Version_and_health_match_etcds_and_the_released_readiness_check_keeps_its_response()
     {
         Assert.Equal("{'etcdserver':'3.5.24','etcdcluster':'3.5.0'}", (await Gateway.GetAsync("/version")).Text());
         Assert.Equal("{'health':'true','reason':''}", (await Gateway.GetAsync("/health")).Text());

@@ -13,7 +13,7 @@ public sealed class ImportTests : IDisposable
 
     /// <summary>A node with etcd's API stands in for etcd.</summary>
     [Fact]
-    public async Task Keys_and_leases_arrive_with_their_revisions_and_revisions_go_on_above_etcds()
+    public async Task Keys_and_leases_are_imported_with_their_revisions_and_new_revisions_continue_above_etcds()
     {
         await using EmbeddedTestCluster etcd = await LoggedCluster.StartAsync(
             1, new EngineServices().WithEtcdApi(), options => options.Limits.MaxValueBytes = 2 << 20);

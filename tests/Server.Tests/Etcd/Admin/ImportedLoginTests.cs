@@ -15,7 +15,7 @@ public sealed class ImportedLoginTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Users_roles_and_permissions_arrive_and_logins_stay_required()
+    public async Task Users_roles_and_permissions_are_imported_and_authentication_stays_enabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
         await ArrivesClosedAsync(etcd.Endpoints[0]);
@@ -26,14 +26,14 @@ public sealed class ImportedLoginTests : IDisposable
     /// than revisions.
     /// </summary>
     [FactWith("etcd")]
-    public async Task So_they_do_from_a_real_etcd()
+    public async Task Users_roles_and_permissions_are_imported_from_a_real_etcd_and_authentication_stays_enabled()
     {
         using TestedCluster etcd = await TestedCluster.StartEtcdAsync(1);
         await ArrivesClosedAsync(etcd.Addresses[0]);
     }
 
     [Fact]
-    public async Task A_user_that_may_only_read_keys_still_imports_and_the_store_stays_closed()
+    public async Task A_user_that_may_only_read_keys_can_import_and_authentication_stays_enabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
         await FillAsync(etcd.Endpoints[0], requiresLogins: true);
@@ -47,7 +47,7 @@ public sealed class ImportedLoginTests : IDisposable
     }
 
     [Fact]
-    public async Task The_store_is_opened_only_on_request()
+    public async Task Authentication_is_disabled_by_an_import_only_on_request()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
         await FillAsync(etcd.Endpoints[0], requiresLogins: true);
@@ -60,7 +60,7 @@ public sealed class ImportedLoginTests : IDisposable
     }
 
     [Fact]
-    public async Task An_etcd_with_users_and_without_logins_stays_open()
+    public async Task An_etcd_with_users_and_authentication_disabled_is_imported_with_authentication_disabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
         await FillAsync(etcd.Endpoints[0], requiresLogins: false);

@@ -8,7 +8,7 @@ public sealed class LeaderlessSnapshotTests
     private const string Warning = "the etcd snapshot contains only its local state";
 
     [Fact]
-    public async Task A_node_gives_its_own_state_only_when_it_has_no_leader_and_logs_that()
+    public async Task A_snapshot_falls_back_to_local_state_only_when_the_node_has_no_leader_and_that_is_logged()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
         using GatewayClient etcd = new(cluster.Addresses[0]);

@@ -18,7 +18,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
     [InlineData("cluster/member/add", "{'peerURLs':['http://SELF']}", "etcdserver: Peer URLs already exists")]
     [InlineData("maintenance/transfer-leadership", "{'targetID':9}", "etcdserver: bad leader transferee")]
     [InlineData("maintenance/hashkv", "{'revision':99999}", "etcdserver: mvcc: required revision is a future revision")]
-    public async Task A_refusal_has_etcds_text_where_there_is_one(string path, string json, string text) =>
+    public async Task A_rejection_has_etcds_message_where_there_is_one(string path, string json, string text) =>
         Assert.StartsWith(text, await node.Gateway.RefusalAsync(path, json.Replace("SELF", node.Address, StringComparison.Ordinal)), StringComparison.Ordinal);
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public async Task A_snapshot_is_what_etcdctl_keeps_and_a_backup_too(long bump)
+    public async Task A_snapshot_has_the_checksum_that_etcdctl_expects_and_is_also_a_backup(long bump)
     {
         byte[] value = RandomNumberGenerator.GetBytes(100_000);
         _ = await node.Engine.Client.PutAsync("saved"u8.ToArray(), value);

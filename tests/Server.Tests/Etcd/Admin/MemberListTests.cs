@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Etcd.Admin;
 public sealed class MemberListTests
 {
     [Fact]
-    public async Task Every_node_lists_the_address_that_each_member_advertises_also_while_that_member_is_down()
+    public async Task Every_node_lists_the_address_that_each_member_advertises_even_while_that_member_is_down()
     {
         int[] ports = FreePorts.Take(3);
         string?[] settings = [$"127.0.0.1:{ports[0]}", null, $"127.0.0.1:{ports[1]}"];

@@ -22,7 +22,7 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
 
     /// <summary>The bytes are spelt out, so that a wrong number in our .proto cannot hide on both sides. d-engine's client compresses.</summary>
     [Fact]
-    public async Task A_write_and_a_read_have_the_bytes_that_its_clients_send_and_expect()
+    public async Task A_write_and_a_read_have_the_bytes_that_d_engine_clients_send_and_expect()
     {
         Assert.Equal("12020801", await CallAsync("HandleClientWrite", "0807" + "1208" + "0A06" + "0A016B" + "120176"));
         Assert.Equal("1A08" + "0A06" + "0A016B" + "120176", await CallAsync("HandleClientRead", "0807" + "12016B" + "12013F" + "1801"));
@@ -36,7 +36,7 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     }
 
     [Fact]
-    public async Task A_swap_tells_an_absent_key_from_an_empty_value()
+    public async Task A_swap_distinguishes_an_absent_key_from_an_empty_value()
     {
         Assert.False(await SucceedsAsync(new() { CompareAndSwap = new() { Key = Of("swap"), ExpectedValue = ByteString.Empty } }));
         Assert.True(await SucceedsAsync(new() { CompareAndSwap = new() { Key = Of("swap") } }));
@@ -58,7 +58,7 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     }
 
     [Fact]
-    public async Task A_request_that_cannot_succeed_is_refused_inside_the_answer()
+    public async Task A_request_that_cannot_succeed_is_rejected_with_an_error_code_in_the_response()
     {
         foreach (Command? command in (Command?[])[null, new() { Insert = new() }, new() { Insert = new() { Key = Of("long"), TtlSecs = ulong.MaxValue } }])
         {
@@ -82,7 +82,7 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     }
 
     [Fact]
-    public async Task A_watch_has_begun_with_its_headers_and_sees_a_key_expire()
+    public async Task A_watch_has_started_when_its_headers_arrive_and_sees_a_key_expire()
     {
         using AsyncServerStreamingCall<WatchResponse> watch = Client.Watch(new() { Key = Of("/seen/"), Prefix = true, PrevKv = true }, deadline: Deadline);
         _ = await watch.ResponseHeadersAsync;

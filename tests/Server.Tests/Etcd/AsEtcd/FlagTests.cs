@@ -43,7 +43,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--quota-backend-bytes=8G", "allowed: a whole number")]
     [InlineData("--auto-compaction-retention=1d", "hours, or a duration")]
     [InlineData("--log-outputs=etcd.log", "redirect the output")]
-    public void What_cannot_be_honoured_is_refused_by_name(string line, string text) =>
+    public void A_flag_that_cannot_be_honored_is_rejected_with_the_reason(string line, string text) =>
         Assert.Contains(Read(line).Given.Errors, mistake => mistake.Contains(text, StringComparison.Ordinal));
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed partial class FlagTests : IDisposable
     }
 
     [Fact]
-    public void No_flag_about_TLS_logins_or_durability_is_ignored() =>
+    public void No_flag_about_TLS_authentication_or_durability_is_ignored() =>
         Assert.DoesNotContain(EtcdFlags.All, flag => flag.Treatment == FlagTreatment.Ignored && AboutSafety().IsMatch(flag.Name));
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--auto-compaction-retention=2", 120, 0)]
     [InlineData("--auto-compaction-retention=10s", 1, 0)]
     [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=1000", 0, 1000)]
-    public void History_is_kept_at_least_as_long_as_asked(string line, int minutes, long revisions)
+    public void History_is_kept_at_least_as_long_as_requested(string line, int minutes, long revisions)
     {
         KeyValueStoreOptions store = Read(line).Settings.Options.Store;
 
@@ -92,7 +92,7 @@ public sealed partial class FlagTests : IDisposable
         TimeSpan.FromMinutes(5), EngineSettings.ToNode(Read("--auto-compaction-mode=revision --auto-compaction-retention=9").Settings.Options).Store.HistoryRevisionsInterval);
 
     [Fact]
-    public void The_oldest_version_of_TLS_becomes_a_setting() => Assert.Equal(
+    public void The_minimum_TLS_version_becomes_a_setting() => Assert.Equal(
         TlsVersion.Tls13, Read($"--listen-client-urls=https://127.0.0.1:2379 {Tls} --tls-min-version=TLS1.3").Settings.Options.Tls.MinVersion);
 
     [Theory]
@@ -107,7 +107,7 @@ public sealed partial class FlagTests : IDisposable
     }
 
     [Fact]
-    public void A_flag_wins_over_its_variable_and_the_variables_of_scripts_stop_nothing()
+    public void A_flag_overrides_its_variable_and_unknown_variables_cause_no_error()
     {
         EtcdArguments given = new(["--name", "flag"], new Dictionary<string, string>
         {
@@ -137,7 +137,7 @@ public sealed partial class FlagTests : IDisposable
     }
 
     [Fact]
-    public void The_page_shows_the_table()
+    public void The_reference_page_matches_the_flag_table()
     {
         string root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;

@@ -22,7 +22,7 @@ public sealed class StartTests : IDisposable
     public void Dispose() => _etcd.Dispose();
 
     [Fact]
-    public async Task It_starts_as_envtest_starts_it_and_has_its_data_at_another_port_after_a_kill()
+    public async Task The_server_starts_with_envtests_flags_and_keeps_its_data_at_another_port_after_a_kill()
     {
         Assert.Matches(@"(?m)^\s*--unsafe-no-fsync\b", await _etcd.AskAsync("--help"));
         using (RealNode first = Start(_addresses[0]))
@@ -48,7 +48,7 @@ public sealed class StartTests : IDisposable
 
     /// <summary>Kubernetes' tests send their first request as soon as the socket accepts a connection.</summary>
     [Fact]
-    public async Task It_starts_as_the_tests_of_Kubernetes_start_it_also_over_the_socket_of_a_killed_one()
+    public async Task The_server_starts_as_Kubernetes_tests_start_it_even_over_the_socket_of_a_killed_server()
     {
         string path = Path.Combine(_etcd.Data, "etcd.sock");
         for (int start = 1; start <= 2; start++)
@@ -78,7 +78,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task It_starts_as_the_unit_of_Debian_starts_it_and_serves_every_URL()
+    public async Task The_server_starts_as_Debians_unit_starts_it_and_serves_every_URL()
     {
         using ServiceManager manager = new();
         using RealNode node = _etcd.Start(
@@ -95,7 +95,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task With_certificates_only_a_client_that_shows_one_gets_in()
+    public async Task With_certificates_only_a_client_that_presents_one_is_admitted()
     {
         using Credentials files = new();
         using RealNode node = _etcd.Start([
@@ -115,7 +115,7 @@ public sealed class StartTests : IDisposable
     /// Common tools issue certificates with both usages to etcd's users. In a cluster that marks a member, which may act for others.
     /// </summary>
     [Fact]
-    public async Task A_certificate_with_both_usages_cannot_speak_for_root()
+    public async Task A_certificate_with_both_usages_cannot_impersonate_root()
     {
         using Credentials files = new();
         using RealNode node = _etcd.Start([
@@ -147,7 +147,7 @@ public sealed class StartTests : IDisposable
 
     /// <summary>A peer needs no authentication, and etcd's client port admits no peers.</summary>
     [Fact]
-    public async Task No_node_can_join_it()
+    public async Task No_node_can_join_a_server_that_was_started_as_etcd()
     {
         using RealCluster cluster = new(nodes: 2) { Founder = 1 };
         using RealNode node = _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{cluster.Addresses[0]}"]);
@@ -162,7 +162,7 @@ public sealed class StartTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_directory_of_a_real_etcd_is_refused_and_left_as_it_is(bool hasOwnDataToo)
+    public async Task The_directory_of_a_real_etcd_is_rejected_and_left_unchanged(bool hasOwnDataToo)
     {
         if (hasOwnDataToo) await (await EmbeddedEngine.StartInDirectoryAsync(_etcd.Data)).DisposeAsync();
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_etcd.Data, "member", "snap")).FullName, "db"), "keys");
@@ -180,7 +180,7 @@ public sealed class StartTests : IDisposable
     [InlineData("2/identity", "contains the data of a cluster node")]
     [InlineData("identity", "the parent directory of")]
     [InlineData("snap/db wal/0.wal", "contains data written by etcd")]
-    public async Task Data_that_it_would_not_serve_is_not_taken_for_an_empty_directory(string files, string refusal)
+    public async Task Data_that_the_server_would_not_serve_is_not_mistaken_for_an_empty_directory(string files, string refusal)
     {
         foreach (string file in files.Split(' ').Select(name => Path.Combine(_etcd.Data, name)))
         {
@@ -193,7 +193,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task Every_refusal_is_named_at_once_and_nothing_is_made()
+    public async Task All_rejected_flags_are_reported_together_and_no_directory_is_created()
     {
         await RefusedAsync(
             _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),

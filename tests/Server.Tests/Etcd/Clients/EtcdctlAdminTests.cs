@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Etcd.Clients;
 public sealed class EtcdctlAdminTests
 {
     [FactWith("etcdctl")]
-    public async Task Status_hashes_and_leadership_are_right_before_and_after_a_kill()
+    public async Task Status_hashes_and_leadership_are_correct_before_and_after_a_kill()
     {
         using TestedCluster cluster = await TestedCluster.StartAsync(3);
         Etcdctl ctl = new(cluster.Addresses), atFirst = new(cluster.Addresses[0]);
@@ -80,7 +80,7 @@ public sealed class EtcdctlAdminTests
     }
 
     [FactWith("etcdctl")]
-    public async Task A_saved_snapshot_begins_a_new_cluster()
+    public async Task A_saved_snapshot_restores_into_a_new_cluster()
     {
         using RealCluster old = await RealCluster.StartAsync(1), restored = new(nodes: 1);
         string file = restored.Configure(1) + ".snap";

@@ -25,7 +25,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
     private static DateTime Deadline => DateTime.UtcNow.AddSeconds(20);
 
     [Fact]
-    public async Task No_event_is_lost_doubled_or_reordered_while_leaders_are_killed()
+    public async Task No_event_is_lost_duplicated_or_reordered_while_leaders_are_killed()
     {
         using TestedCluster cluster = await TestedCluster.StartAsync(3);
         using GrpcChannel first = Open(0), second = Open(1), third = Open(2);

@@ -26,12 +26,12 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     [TheoryWith("etcd")]
     [InlineData("gRPC", 1)]
     [InlineData("JSON", 2)]
-    public Task Random_requests_get_the_answers_of_etcd(string protocol, int seed) => CompareAsync(protocol, seed, nodes: 1, steps: 800);
+    public Task Random_requests_get_the_same_responses_as_from_etcd(string protocol, int seed) => CompareAsync(protocol, seed, nodes: 1, steps: 800);
 
     [TheoryWith("etcd")]
     [MemberData(nameof(Seeds))]
     [Trait("Size", "Long")]
-    public Task So_do_those_of_many_seeds(string protocol, int seed, int nodes) => CompareAsync(protocol, seed, nodes, steps: 2500);
+    public Task Random_requests_of_many_seeds_get_the_same_responses_as_from_etcd(string protocol, int seed, int nodes) => CompareAsync(protocol, seed, nodes, steps: 2500);
 
     private async Task CompareAsync(string protocol, int seed, int nodes, int steps)
     {

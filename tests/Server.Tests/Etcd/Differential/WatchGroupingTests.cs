@@ -57,7 +57,7 @@ public sealed class WatchGroupingTests
     });
 
     [FactWith("etcd")]
-    public Task A_long_history_comes_in_responses_of_a_thousand_whole_revisions() => CompareAsync("gRPC", [1002, 1000, 100], async store =>
+    public Task A_long_history_arrives_in_responses_of_a_thousand_complete_revisions() => CompareAsync("gRPC", [1002, 1000, 100], async store =>
     {
         long first = await store.WriteAsync(Put("w/a"));
         await store.PutRepeatedlyAsync("w/a", 998);

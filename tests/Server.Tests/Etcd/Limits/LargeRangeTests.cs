@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Etcd.Limits;
 public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task A_delete_of_too_many_keys_says_why_it_is_refused_and_what_to_do()
+    public async Task A_delete_of_too_many_keys_is_rejected_with_the_reason_and_advice()
     {
         foreach (int[] some in Enumerable.Range(0, StoreLimits.KeysPerRevisionMax + 1).Chunk(128 * 16))
             await Task.WhenAll(some.Chunk(128).Select(async keys => await node.Engine.Client.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"many/{key}", ""))))));
@@ -24,7 +24,7 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task A_range_goes_on_behind_a_value_that_is_longer_than_a_page()
+    public async Task A_range_continues_after_a_value_that_is_longer_than_a_page()
     {
         GrpcNode large = new() { Configure = options => options.Limits.MaxValueBytes = StoreLimits.PageBytesMax };
         await large.InitializeAsync();

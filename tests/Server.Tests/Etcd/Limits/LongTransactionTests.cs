@@ -11,7 +11,7 @@ public sealed class LongTransactionTests
     private const int OperationsMax = 1000;
 
     [Fact]
-    public async Task Every_face_takes_a_transaction_as_long_as_the_setting_allows_and_no_longer()
+    public async Task Every_API_accepts_a_transaction_as_long_as_the_setting_allows_and_no_longer()
     {
         GrpcNode node = new() { Configure = options => options.Limits.MaxTxnOps = OperationsMax };
         await node.InitializeAsync();

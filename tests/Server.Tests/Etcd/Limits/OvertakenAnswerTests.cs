@@ -45,7 +45,7 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
     [Theory]
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Faster)]
-    public async Task So_does_a_stream_that_is_read_beside_the_writer(StateMachineKind store)
+    public async Task A_range_stream_that_is_read_during_writes_shows_the_revision_that_it_began_with(StateMachineKind store)
     {
         GrpcNode node = await StartAsync(store);
         RangeResponse before = await node.Keys.RangeAsync(Prefix("many/"), deadline: Deadline);
@@ -80,7 +80,7 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_answer_that_has_lost_more_than_there_is_room_for_fails_and_is_not_shortened()
+    public async Task A_response_that_has_lost_more_entries_than_views_may_retain_fails_and_is_not_truncated()
     {
         GrpcNode node = await StartAsync(StateMachineKind.Memory);
         using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(node.Channel, Prefix("many/"));

@@ -14,7 +14,7 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     private static readonly Marshaller<byte[]> Raw = Marshallers.Create<byte[]>(static bytes => bytes, static bytes => bytes);
 
     [Fact]
-    public async Task No_request_of_gRPC_is_parsed_for_a_caller_that_needs_a_login_and_has_none()
+    public async Task No_gRPC_request_that_needs_authentication_is_parsed_for_an_unauthenticated_caller()
     {
         string token = await node.TokenOfAsync("root");
         foreach ((string method, (Need need, _)) in Operations.Grpc)
@@ -31,11 +31,11 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     [InlineData("/v3/cluster/member/add")]
     [InlineData("/v3/election/observe")]
     [InlineData("/v3/lease/keepalive")]
-    public async Task No_body_of_the_gateway_is_parsed_for_a_caller_without_a_login(string path) =>
+    public async Task No_gateway_body_is_parsed_for_an_unauthenticated_caller(string path) =>
         Assert.Contains(NoLogin, (await node.SendAsync(path, "{]", token: null)).Line, StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_user_is_told_what_is_too_much_of_a_request()
+    public async Task An_authenticated_user_gets_an_error_that_names_the_exceeded_limit()
     {
         string token = await node.TokenOfAsync("root");
         Assert.Equal("etcdserver: too many operations in txn request", (await RefusalAsync("/etcdserverpb.KV/Txn", Times(900_000, Field(1)), token)).Detail);
@@ -55,7 +55,7 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     [Theory]
     [InlineData("/etcdserverpb.Auth/Authenticate")]
     [InlineData("/etcdserverpb.Watch/Watch")]
-    public async Task A_request_that_cannot_be_unpacked_is_refused_as_the_mistake_of_its_caller(string path)
+    public async Task A_request_that_cannot_be_decompressed_is_rejected_as_an_invalid_argument(string path)
     {
         using HttpClient http = new() { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
         http.DefaultRequestHeaders.Add("grpc-encoding", "gzip");
