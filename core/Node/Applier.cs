@@ -202,7 +202,7 @@ public sealed class Applier
                 reply = WriteNumber(_sessions.Register(entry.Position, Access.State.FindLogin(CallerMark.Take(ref owner).Login)?.Login ?? 0));
                 return ApplyStatus.Applied;
             default:
-                Invariant.Broken($"entry {entry.Position} is of no known kind ({entry.Kind})");
+                Invariant.Broken($"entry {entry.Position} has an unknown kind ({entry.Kind})");
                 return default;
         }
     }
@@ -256,7 +256,7 @@ public sealed class Applier
     public void Restore(SnapshotRestore restore, LogPosition last)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        Invariant.Holds(last.Index >= AppliedIndex, "a snapshot never takes the state back (K3)", last, Applied);
+        Invariant.Holds(last.Index >= AppliedIndex, "a snapshot never lowers the applied index (K3)", last, Applied);
         SnapshotDigest digest = restore.Digest;
         _sessions = restore.Sessions;
         Access.State = restore.Access;

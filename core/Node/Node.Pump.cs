@@ -238,10 +238,10 @@ public sealed partial class Node
 
     private void CheckInvariants()
     {
-        Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
-        Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
+        Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "only committed entries are applied", AppliedIndex, _raft.CommitIndex);
+        Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "only applied entries are compacted (K3)", _raft.Log.Base, AppliedIndex);
         int waiting = _proposer.Count + _forwarder.Count + _proposed.Count;
-        Invariant.Holds(_ledger.Count == waiting, "each write in the ledger is in line, with the leader or in the log (S3)", _ledger.Count, waiting);
+        Invariant.Holds(_ledger.Count == waiting, "each pending write is queued, forwarded or proposed (S3)", _ledger.Count, waiting);
     }
 
     /// <returns>True if the role, the term or the leader has changed.</returns>

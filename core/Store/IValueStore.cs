@@ -57,7 +57,7 @@ internal sealed class MemoryValues : IValueStore
 
     public ReadOnlyMemory<byte> Load(in Row row)
     {
-        Invariant.Holds(row.TryGetValue(out ReadOnlyMemory<byte> value), "the store in memory evicts no value");
+        Invariant.Holds(row.TryGetValue(out ReadOnlyMemory<byte> value), "the in-memory store never evicts a value");
         return value;
     }
 }

@@ -117,7 +117,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         var built = restore as StoreRestore;
-        Invariant.Holds(built is not null, "a store is restored from what it has begun itself");
+        Invariant.Holds(built is not null, "a store is restored only from the result of its own BeginRestore");
         _engine = built.Engine;
         Publish(appliedIndex);
     }

@@ -138,7 +138,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     public PublishedRoot Freeze(long appliedIndex)
     {
         Invariant.Holds(!IsReleased, "a released store publishes nothing (R6)");
-        Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
+        Invariant.Holds(appliedIndex >= _lastApplied, "the published index covers every applied command", appliedIndex, _lastApplied);
         (_lastApplied, _prepared, _payload) = (appliedIndex, default, default);
         Parser.Begin(default);
         Keys.Rows.Clean();

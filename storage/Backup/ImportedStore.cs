@@ -75,7 +75,7 @@ internal sealed class ImportedStore : IDisposable
     /// <param name="receive">Receives the bytes of the backup in order. They are valid only during the call.</param>
     public void Write(Action<ReadOnlyMemory<byte>> receive)
     {
-        Invariant.Holds(_leasedKeys.Count == 0, "every lease that a key names is in the backup");
+        Invariant.Holds(_leasedKeys.Count == 0, "every lease that a key references is in the backup");
 
         // The source's revision does not count changes to users, so those changes may have used more indexes than that revision.
         long index = Math.Max(Revision, Access.Revision);

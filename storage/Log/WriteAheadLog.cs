@@ -480,7 +480,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         foreach (Entry fill in batch.Fills) bytes += RecordHeader.TotalBytes(fill.Payload.Length);
         foreach (ref readonly Entry entry in batch.Entries)
         {
-            Invariant.Holds(entry.Payload.Length <= RecordHeader.PayloadBytesMax, "an entry fits a record");
+            Invariant.Holds(entry.Payload.Length <= RecordHeader.PayloadBytesMax, "an entry fits in a record");
             bytes += RecordHeader.TotalBytes(entry.Payload.Length);
         }
         return bytes;

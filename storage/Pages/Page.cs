@@ -59,7 +59,7 @@ internal sealed class Page(long number, int slots)
     public void Add(in Row record, bool isAlive = true)
     {
         int slot = _filled++;
-        Invariant.Holds(slot < slots, "a page holds as many versions as it was made for (K7)", number, slots);
+        Invariant.Holds(slot < slots, "a page holds no more versions than it has slots (K7)", number, slots);
         if (slot == 0) FirstAddress = record.Address;
         if (_addresses is null && record.Address != FirstAddress + slot) _addresses = [.. Enumerable.Range(0, slots).Select(at => FirstAddress + at)];
         _addresses?[slot] = record.Address;
@@ -74,7 +74,7 @@ internal sealed class Page(long number, int slots)
     /// <param name="bytes">The version's <see cref="BytesOf(in Row)"/>.</param>
     public void Remove(int slot, long bytes)
     {
-        Invariant.Holds(_alive[slot], "a version dies once (K7)", number, slot);
+        Invariant.Holds(_alive[slot], "a version is removed from its page only once (K7)", number, slot);
         (_alive[slot], LiveCount, LiveBytes) = (false, LiveCount - 1, LiveBytes - bytes);
         Invariant.Holds(LiveCount == 0 ? LiveBytes == 0 : LiveBytes > 0, "a page's live bytes are those of its live versions (K7)", LiveCount, LiveBytes);
     }

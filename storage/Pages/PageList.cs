@@ -56,9 +56,9 @@ internal sealed class PageList(PageFiles files)
         files.Hold(page);
         int first = Array.IndexOf(_pages, neighbours[0]);
         bool areNeighbours = first >= 0 && _pages.Skip(first).Take(neighbours.Count).SequenceEqual(neighbours);
-        Invariant.Holds(areNeighbours, "only neighbours are merged (K7)", first, neighbours.Count);
+        Invariant.Holds(areNeighbours, "only adjacent pages are merged (K7)", first, neighbours.Count);
         long liveBytes = neighbours.Sum(static merged => merged.LiveBytes);
-        Invariant.Holds(page.LiveBytes == liveBytes, "cleaning moves all that is alive (K7)", page.LiveBytes, liveBytes);
+        Invariant.Holds(page.LiveBytes == liveBytes, "cleaning moves every live version (K7)", page.LiveBytes, liveBytes);
         Retire(neighbours, [.. _pages[..first], page, .. _pages[(first + neighbours.Count)..]]);
     }
 

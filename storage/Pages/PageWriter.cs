@@ -46,7 +46,7 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
                 Add(file, version.Row, version.Value.Span);
             }
 
-            Invariant.Holds(page.LiveCount == count, "a new page has every version that it is made for", page.LiveCount, count);
+            Invariant.Holds(page.LiveCount == count, "a new page contains every version that it was created for", page.LiveCount, count);
             long valueBytes = _end + _buffered;
             Append(file, _summary.WrittenSpan);
             Flush(file);

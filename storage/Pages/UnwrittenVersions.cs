@@ -80,7 +80,7 @@ internal sealed class UnwrittenVersions
     {
         _versions.RemoveRange(0, (int)(endAddress - _firstAddress));
         (_firstAddress, Bytes) = (endAddress, Bytes - bytes);
-        Invariant.Holds(_versions.Count > 0 || Bytes == 0, "each unwritten version has died or is in a page (K7)", Bytes, endAddress);
+        Invariant.Holds(_versions.Count > 0 || Bytes == 0, "each unwritten version is dead or has been written to a page (K7)", Bytes, endAddress);
         if (_versions.Count == 0) _rows = SlabTable.Empty;
     }
 }

@@ -96,7 +96,7 @@ internal sealed class RawPorts(RawNodeOptions options, LogWork log, SnapshotWork
     private RawRequest Take(ulong token)
     {
         bool isWaiting = _requests.Remove(token, out RawRequest? request);
-        Invariant.Holds(isWaiting, "a request is answered once");
+        Invariant.Holds(isWaiting, "each request gets only one response");
         return request!;
     }
 }

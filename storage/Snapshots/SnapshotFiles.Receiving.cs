@@ -20,7 +20,7 @@ public sealed partial class SnapshotFiles
     private SnapshotReader? _check;
 
     /// <summary>The file of the snapshot that is being received. This object keeps ownership of it.</summary>
-    internal IDiskFile Part => _part ?? throw new InvariantViolationException("broken: a snapshot has been begun");
+    internal IDiskFile Part => _part ?? throw new InvariantViolationException("broken: a snapshot is being received");
 
     /// <inheritdoc/>
     public long BeginReceive(SnapshotId snapshot)
@@ -53,8 +53,8 @@ public sealed partial class SnapshotFiles
     /// <inheritdoc/>
     public void Receive(ReadOnlySpan<byte> bytes)
     {
-        Invariant.Holds(_part is not null, "a snapshot has been begun");
-        Invariant.Holds(_partEnd + bytes.Length <= _partId.Bytes, "no more comes than there is", _partEnd, _partId.Bytes);
+        Invariant.Holds(_part is not null, "a snapshot is being received");
+        Invariant.Holds(_partEnd + bytes.Length <= _partId.Bytes, "the received bytes do not exceed the snapshot's size", _partEnd, _partId.Bytes);
         if (_partEnd == _partSynced) ThrowUnlessRoom(SnapshotName.Part(_partId), _partId.Bytes - _partEnd, reserve: 0);
         _part.Write(_partEnd, bytes);
         _partEnd += bytes.Length;
@@ -65,7 +65,7 @@ public sealed partial class SnapshotFiles
     public SnapshotCheck FinishReceive(SnapshotRestore restore)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        Invariant.Holds(_part is not null && _partEnd == _partId.Bytes, "everything has come", _partEnd, _partId.Bytes);
+        Invariant.Holds(_part is not null && _partEnd == _partId.Bytes, "every byte of the snapshot has been received", _partEnd, _partId.Bytes);
         bool isIt = false;
         try
         {

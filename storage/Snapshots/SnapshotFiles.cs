@@ -214,9 +214,9 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// <inheritdoc/>
     public void Write(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
-        Invariant.Holds(_new is not null, "a snapshot has been begun");
+        Invariant.Holds(_new is not null, "a snapshot is being written");
         int length = SnapshotFormat.ChunkHeaderBytes + piece.Length;
-        Invariant.Holds(piece.Length <= SnapshotFormat.ChunkBytesMax, "a piece of a snapshot is not larger than a reader believes", piece.Length, length);
+        Invariant.Holds(piece.Length <= SnapshotFormat.ChunkBytesMax, "a snapshot piece does not exceed the size that readers accept", piece.Length, length);
         if (_newEnd == _newSynced && !MayUseReserve) ThrowUnlessRoom(SnapshotName.New, PortionBytes, ReserveBytes);
         if (_chunk.Length < length) _chunk = new byte[Math.Max(length, _chunk.Length * 2)];
         Span<byte> chunk = _chunk.AsSpan(0, length);

@@ -313,7 +313,7 @@ public sealed partial class DEngineClient
                 ReadStatus.Unreadable => new NotReadyException(
                     "The node cannot read this value from its disk. See its log for the cause, and try another node."),
                 ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),
-                _ => new InvariantViolationException($"unknown end of a read {status}"),
+                _ => new InvariantViolationException($"unknown outcome of a read {status}"),
             });
         }
 

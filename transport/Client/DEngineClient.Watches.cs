@@ -299,7 +299,7 @@ public sealed partial class DEngineClient
                 WatchEnd.PermissionDenied => client.ErrorOf(AccessCheckResult.Denied, stream.Summary),
                 WatchEnd.TooLarge => BeyondLimits(),
                 WatchEnd.Invalid => new InvalidRequestException(Encoding.UTF8.GetString(text)),
-                _ => throw new InvariantViolationException($"unknown end of a watch {message.Reason}"),
+                _ => throw new InvariantViolationException($"unknown reason for ending a watch {message.Reason}"),
             };
             lock (client._gate)
             {

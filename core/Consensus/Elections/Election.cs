@@ -60,7 +60,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>Restarts the election timeout, and ends any suspicion of the leader.</summary>
     public void ResetTimer(TimeSpan now, TimeSpan timeout)
     {
-        Invariant.Holds(timeout > TimeSpan.Zero, "an election timeout takes time", timeout, now);
+        Invariant.Holds(timeout > TimeSpan.Zero, "an election timeout is positive", timeout, now);
         Deadline = now + timeout;
         (IsSuspecting, _earlyTriesLeft) = (false, 0);
     }
@@ -94,7 +94,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>Records contact with a leader, which restarts the period in which that leader is protected.</summary>
     public void OnLeaderContact(TimeSpan now)
     {
-        Invariant.Holds(_leaderContact is null || now >= _leaderContact, "the monotonic clock does not go back", now, _leaderContact);
+        Invariant.Holds(_leaderContact is null || now >= _leaderContact, "the monotonic clock never goes backward", now, _leaderContact);
         _leaderContact = now;
         IsNeeded = false;
     }
@@ -159,8 +159,8 @@ internal sealed class Election(TimeSpan leaderProtection)
     {
         bool isCampaigning = role is Role.PreCandidate or Role.Candidate;
         Invariant.Holds(isCampaigning || _votes.Count == 0, "only a candidate counts votes", role, _votes.Count);
-        Invariant.Holds(role != Role.Leader || _leaderContact is null, "a leader follows no other", role, _leaderContact);
-        Invariant.Holds(_leaderContact is null || _leaderContact <= now, "a leader was heard from in the past", _leaderContact, now);
+        Invariant.Holds(role != Role.Leader || _leaderContact is null, "a leader does not follow another leader", role, _leaderContact);
+        Invariant.Holds(_leaderContact is null || _leaderContact <= now, "the last contact with a leader is not in the future", _leaderContact, now);
     }
 
     private static bool Suffices(Membership membership, Func<NodeId, bool> hasGranted)

@@ -19,8 +19,8 @@ internal sealed class LeadershipTransfer
 
     public void Begin(NodeId target, TimeSpan deadline)
     {
-        Invariant.Holds(!IsInProgress, "one transfer at a time", Target, target);
-        Invariant.Holds(!target.IsNone, "leadership is handed to a node");
+        Invariant.Holds(!IsInProgress, "only one leadership transfer runs at a time", Target, target);
+        Invariant.Holds(!target.IsNone, "a leadership transfer has a target");
         Target = target;
         _deadline = deadline;
     }
@@ -29,5 +29,5 @@ internal sealed class LeadershipTransfer
     public void End() => Target = NodeId.None;
 
     /// <summary>Called at the end of every pass.</summary>
-    public void CheckInvariants(NodeId self) => Invariant.Holds(Target != self, "leadership is handed to another node", Target, self);
+    public void CheckInvariants(NodeId self) => Invariant.Holds(Target != self, "a leader does not transfer leadership to itself", Target, self);
 }

@@ -52,7 +52,7 @@ internal sealed class DirectoryReports
     /// <summary>Records the first peer since startup that has reported a later incarnation of this data directory.</summary>
     public void OnStaleCopy(NodeId from)
     {
-        Invariant.Holds(_olderImageBy.IsNone, "a directory becomes an older image once", _olderImageBy, from);
+        Invariant.Holds(_olderImageBy.IsNone, "a directory is marked as a stale copy only once", _olderImageBy, from);
         Invariant.Holds(!from.IsNone, "a report comes from a node");
         _olderImageBy = from;
     }

@@ -37,7 +37,7 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
 
         var entry = new Entry(position, kind, log.Keep(kind, payload), new EntryStamp(time.ClusterTime, level));
         bool isLater = log.LastIndex == log.Base.Index || entry.Stamp.Time >= log[log.LastIndex].Stamp.Time;
-        Invariant.Holds(isLater, "time never goes back along a log (L1)", entry.Stamp, log.Last);
+        Invariant.Holds(isLater, "entry timestamps never decrease along a log (L1)", entry.Stamp, log.Last);
         Gathering.Append(entry, state.Effects.Persist, state.Now);
         host.OnAppended(entry);
         return position;

@@ -112,7 +112,7 @@ internal sealed class MembershipChanger(
     {
         bool keepsQuorums = membership.HasQuorumsOf(Membership);
         log.Append(EntryKind.Membership, MembershipFormat.Write(membership), membership.Level);
-        Invariant.Holds(Membership.Equals(membership), "a configuration is read as it was written", Membership, membership);
+        Invariant.Holds(Membership.Equals(membership), "a configuration decodes to the one that was written", Membership, membership);
         if (!keepsQuorums) reads.RevokeLease();
     }
 

@@ -199,7 +199,7 @@ internal sealed class Replicator(
     {
         long previousIndex = follower.Next - 1;
         bool isKnown = state.Backlog.TryTermAt(previousIndex, out long previousTerm);
-        Invariant.Holds(isKnown, "what precedes a peer's next entry is known", previousIndex, state.Log.FirstIndex);
+        Invariant.Holds(isKnown, "the term of the entry before a peer's next index is known", previousIndex, state.Log.FirstIndex);
         var request = new AppendRequest(log.Term, new LogPosition(previousTerm, previousIndex), state.CommitIndex, state.Rounds.Last, count);
         state.Effects.Outbox.Send(follower.Id, request);
         follower.CommitSent = Math.Max(follower.CommitSent, Math.Min(state.CommitIndex, previousIndex + count));

@@ -45,7 +45,7 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     /// </summary>
     public void Send(PeerProgress follower)
     {
-        Invariant.Holds(!state.Snapshot.IsNone || follower.IsUnderRepair, "what was dropped is in a snapshot (K2)", follower.Next, state.Log.FirstIndex);
+        Invariant.Holds(!state.Snapshot.IsNone || follower.IsUnderRepair, "a snapshot covers compacted entries (K2)", follower.Next, state.Log.FirstIndex);
         if (follower.Delivery is { IsRenewalDue: true } delivery) Renew(follower, delivery);
         if (!CanContinue(follower)) BeginTransfer(follower);
         if (follower.Transfer is not { Offer: null }) ClaimOffer(follower);

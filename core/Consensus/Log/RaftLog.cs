@@ -22,7 +22,7 @@ public sealed class RaftLog
     public RaftLog(int capacity = 1024, LogPosition start = default)
     {
         Last = Base = start;
-        Invariant.Holds(capacity > 0, "a log has room for at least one entry");
+        Invariant.Holds(capacity > 0, "a log has capacity for at least one entry");
         _ring = new Entry[(int)BitOperations.RoundUpToPowerOf2((uint)capacity)];
     }
 
@@ -44,7 +44,7 @@ public sealed class RaftLog
     {
         get
         {
-            Invariant.Holds(index >= FirstIndex && index <= LastIndex, "entry is held", index, LastIndex);
+            Invariant.Holds(index >= FirstIndex && index <= LastIndex, "the requested entry is in the log", index, LastIndex);
             return ref _ring[Slot(index)];
         }
     }
@@ -86,7 +86,7 @@ public sealed class RaftLog
     public void Append(in Entry entry)
     {
         Invariant.Holds(entry.Index == LastIndex + 1, "entries are appended without gaps (L1)", entry.Index, LastIndex);
-        Invariant.Holds(entry.Term >= Last.Term, "terms never fall along a log (L1)", entry.Position, Last);
+        Invariant.Holds(entry.Term >= Last.Term, "terms never decrease along a log (L1)", entry.Position, Last);
         if (_count == _ring.Length) Grow();
         _ring[(_head + _count) & (_ring.Length - 1)] = entry;
         _count++;
@@ -97,7 +97,7 @@ public sealed class RaftLog
     /// <summary>Removes the entry at <paramref name="index"/> and all later entries.</summary>
     public void TruncateFrom(long index)
     {
-        Invariant.Holds(index >= FirstIndex && index <= LastIndex, "truncation cuts entries that are held", index, LastIndex);
+        Invariant.Holds(index >= FirstIndex && index <= LastIndex, "truncation starts at an entry that is in the log", index, LastIndex);
         while (LastIndex >= index)
         {
             ref Entry last = ref _ring[Slot(LastIndex)];
@@ -111,7 +111,7 @@ public sealed class RaftLog
     /// <summary>Removes all entries up to and including <paramref name="index"/>, which must be in the log. Its position becomes the new base.</summary>
     public void DropThrough(long index)
     {
-        Invariant.Holds(index >= FirstIndex && index <= LastIndex, "what is dropped is held", index, LastIndex);
+        Invariant.Holds(index >= FirstIndex && index <= LastIndex, "only entries that are in the log are dropped", index, LastIndex);
         LogPosition position = this[index].Position;
         while (FirstIndex <= index)
         {
@@ -177,7 +177,7 @@ public sealed class RaftLog
     /// </summary>
     public void Range(long from, int count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second)
     {
-        Invariant.Holds(from >= FirstIndex && from + count - 1 <= LastIndex, "a range is held", from, count);
+        Invariant.Holds(from >= FirstIndex && from + count - 1 <= LastIndex, "the requested range is in the log", from, count);
         int start = Slot(from);
         int firstRun = Math.Min(count, _ring.Length - start);
         first = _ring.AsSpan(start, firstRun);

@@ -18,7 +18,7 @@ internal static class MembershipChanges
     /// <param name="next">The next configuration. It is <paramref name="before"/> unless the result is <see cref="MembershipStatus.Proposed"/>.</param>
     public static MembershipStatus Apply(Membership before, ReadOnlySpan<MembershipChange> changes, out Membership next)
     {
-        Invariant.Holds(!before.IsJoint, "one change after another");
+        Invariant.Holds(!before.IsJoint, "a membership change does not start from a joint configuration");
         next = before;
         var members = new SortedDictionary<NodeId, Member>();
         foreach (ref readonly Member member in before.Members) members.Add(member.Id, member);

@@ -36,7 +36,7 @@ public static class MembershipFormat
     public static byte[] Write(Membership membership)
     {
         ArgumentNullException.ThrowIfNull(membership);
-        Invariant.Holds(!membership.IsInitial, "an initial configuration is in no log");
+        Invariant.Holds(!membership.IsInitial, "an initial configuration is never written to the log");
         int addressBytes = 0;
         foreach (ref readonly Member member in membership.Members) addressBytes += Encoding.UTF8.GetByteCount(member.Address ?? "");
         int removedBytes = membership.Removed.IsEmpty ? 0 : 1 + (membership.Removed.Length * sizeof(uint));
@@ -50,7 +50,7 @@ public static class MembershipFormat
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(HistoryAt + (2 * sizeof(ulong))), membership.History.Branch);
         Span<byte> rest = bytes.AsSpan(HeaderBytes);
         foreach (ref readonly Member member in membership.Members) rest = rest[Write(rest, member)..];
-        Invariant.Holds(rest.Length == lossBytes + removedBytes, "a configuration is as long as measured");
+        Invariant.Holds(rest.Length == lossBytes + removedBytes, "an encoded configuration has its computed length");
         var lists = new BodyWriter(rest);
         if (lossBytes > 0) membership.Losses.Write(ref lists);
         if (removedBytes > 0) lists.Nodes(membership.Removed);

@@ -52,7 +52,7 @@ internal sealed class MembershipHistory
     {
         Invariant.Holds(entry.Index > CurrentIndex, "configurations are appended in order (Z2)", entry.Index, CurrentIndex);
         Membership? membership = MembershipFormat.TryRead(entry.Payload.Span);
-        if (membership is null) Invariant.Broken($"entry {entry.Position} holds no configuration");
+        if (membership is null) Invariant.Broken($"entry {entry.Position} does not contain a valid configuration");
         else _entries.Add((entry.Index, Current = membership));
     }
 

@@ -100,7 +100,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
             case MembershipStatus.WouldStop or MembershipStatus.NoVoterLeft:
                 return target == MembershipTarget.Removed ? Reject(ReplacementReason.WouldStop) : Wait(ReplacementReason.WouldStop);
             default:
-                Invariant.Broken($"{node} is to become {target}: {status}");
+                Invariant.Broken($"unexpected status {status} when changing {node} to {target}");
                 return default;
         }
     }

@@ -43,12 +43,12 @@ public sealed class Effects
         ReadOnlySpan<Entry> entries = Persist.Entries;
         if (entries.Length > 0)
         {
-            Invariant.Holds(entries[^1].Position == node.Log.Last, "what is persisted is the log's end", entries[^1].Position, node.Log.Last);
+            Invariant.Holds(entries[^1].Position == node.Log.Last, "the entries to persist end at the log's last entry", entries[^1].Position, node.Log.Last);
         }
 
         if (Persist.HardState is { } hardState)
         {
-            Invariant.Holds(hardState == node.HardState, "the hard state persisted is the node's", hardState, node.HardState);
+            Invariant.Holds(hardState == node.HardState, "the hard state to persist is the node's current one", hardState, node.HardState);
         }
     }
 }

@@ -36,8 +36,8 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         where TMessage : struct, IPeerMessage<TMessage>
     {
         TermRule rule = message.SentIn;
-        Invariant.Holds(to != raft.Id, "no message goes to its sender");
-        Invariant.Holds(rule.First <= raft.Term, "no message is of a term that was not reached (M1)", rule.First, raft.Term);
+        Invariant.Holds(to != raft.Id, "a node does not send a message to itself");
+        Invariant.Holds(rule.First <= raft.Term, "a message's term does not exceed the node's term (M1)", rule.First, raft.Term);
         if (rule.IsOnly && rule.First != raft.Term) return;
         AppendRequest framed = default;
         switch (message)
@@ -61,7 +61,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
                 attachment = EntriesOf(raft.Log, witnessed.Previous, witnessed.EntryCount);
                 break;
             case Heartbeat { CommitIndex: var commit }:
-                Invariant.Holds(commit <= raft.CommitIndex, "a heartbeat does not commit more than the leader", commit, raft.CommitIndex);
+                Invariant.Holds(commit <= raft.CommitIndex, "a heartbeat's commit index does not exceed the leader's", commit, raft.CommitIndex);
                 break;
         }
 
@@ -94,8 +94,8 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
 
     private static Attachment EntriesOf(RaftLog log, LogPosition previous, int count)
     {
-        Invariant.Holds(log.Contains(previous), "what precedes an append is in the log", previous, log.Last);
-        Invariant.Holds(previous.Index + count <= log.LastIndex, "an append sends what is in the log");
+        Invariant.Holds(log.Contains(previous), "the entry that precedes an append is in the log", previous, log.Last);
+        Invariant.Holds(previous.Index + count <= log.LastIndex, "an append sends only entries that are in the log");
         if (count == 0) return default;
         log.Range(previous.Index + 1, count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second);
         return new Attachment(first, second);

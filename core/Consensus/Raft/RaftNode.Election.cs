@@ -225,7 +225,7 @@ public sealed partial class RaftNode
     private void BecomeLeader()
     {
         Role before = Role;
-        Invariant.Holds(before is Role.Candidate or Role.PreCandidate && HardState.VotedFor == Id, "a leader was elected by itself too (E1)");
+        Invariant.Holds(before is Role.Candidate or Role.PreCandidate && HardState.VotedFor == Id, "a new leader was a candidate and voted for itself (E1)");
         Invariant.Holds(Tickets.DurableHardState == HardState, "a leader's term is durable (E4, BUGS D20)", Tickets.DurableHardState, HardState);
         Role = Role.Leader;
         Leader = Id;

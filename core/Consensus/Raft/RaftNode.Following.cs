@@ -27,7 +27,7 @@ public sealed partial class RaftNode
     /// <param name="now">The time of arrival.</param>
     public void OnAppendRequest(NodeId from, in AppendRequest request, ReadOnlySpan<Entry> entries, TimeSpan now)
     {
-        Invariant.Holds(request.EntryCount == entries.Length, "an append brings the entries it announces", request.EntryCount, entries.Length);
+        Invariant.Holds(request.EntryCount == entries.Length, "an append contains as many entries as it declares", request.EntryCount, entries.Length);
         if (AppendRules.FindUnreadable(_state, from, entries) is { } unreadable)
         {
             _state.Report(unreadable);
@@ -112,7 +112,7 @@ public sealed partial class RaftNode
     /// <summary>Creates a follower's request for a read index. It endorses the leader if this node counts toward a quorum (R9).</summary>
     internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
     {
-        Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "a follower asks the leader of its own term (R9)", Role, Leader);
+        Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "only a follower that knows its term's leader requests a read index (R9)", Role, Leader);
         bool isUnderstood = Options.KnowsEndorsements && StampOf(Leader).TakesEndorsements;
         return new ReadIndexRequest(id, consistency) { Endorsement = isUnderstood && Counts && IsMember ? new Endorsement(Term, Identity) : null };
     }

@@ -44,7 +44,7 @@ public sealed partial class RaftNode
     {
         PersistBatch batch = Effects.Persist;
         long released = _leadership?.Gathering.ReleasedIndex ?? Log.LastIndex;
-        Invariant.Holds(!batch.IsEmpty, "an empty batch needs no ticket");
+        Invariant.Holds(!batch.IsEmpty, "an empty batch is not given a ticket");
         Invariant.Holds(released == Log.LastIndex, "a ticket covers the whole log (D1)", released, Log.LastIndex);
         batch.Ticket = _state.Disk.BeginWrite(Log.LastIndex, HardState, Now);
         batch.Committed = CommitIndex;

@@ -82,7 +82,7 @@ public sealed partial class RaftNode
     internal void OnSaved(SnapshotId snapshot, bool isCheckpoint, TimeSpan now)
     {
         _state.AdvanceTo(now);
-        Invariant.Holds(snapshot.Last.Index <= CommitIndex, "only what is committed is in a snapshot (K1)", snapshot.Last, CommitIndex);
+        Invariant.Holds(snapshot.Last.Index <= CommitIndex, "a snapshot contains only committed entries (K1)", snapshot.Last, CommitIndex);
         if (snapshot.Last.Index < Snapshot.Last.Index) return;
         _state.SetSnapshot(snapshot, isCheckpoint);
         _state.Memberships.ForgetBefore(snapshot.Last.Index);
@@ -234,7 +234,7 @@ public sealed partial class RaftNode
     /// </summary>
     private void RestartLog(LogPosition last, Membership membership)
     {
-        Invariant.Holds(Role != Role.Leader, "a leader has everything that is committed (LC)", last, Log.Last);
+        Invariant.Holds(Role != Role.Leader, "a leader has every committed entry (LC)", last, Log.Last);
         Log.Restart(last);
         Effects.Persist.Truncate(1);
         _compaction.OnTruncated();

@@ -109,8 +109,8 @@ public sealed partial class RaftNode
         snapshots ??= new SnapshotPolicy();
         snapshots.Validate();
         Invariant.Holds(!id.IsNone, "a node has an id");
-        Invariant.Holds(snapshot.Last.Index >= log.Base.Index && snapshot.Last.Index <= log.LastIndex, "log and snapshot join (K4)", snapshot.Last, log.Last);
-        Invariant.Holds(log.Last.Term <= hardState.Term, "the log holds no entry of a term that was never reached", log.Last, hardState);
+        Invariant.Holds(snapshot.Last.Index >= log.Base.Index && snapshot.Last.Index <= log.LastIndex, "the snapshot ends in the log (K4)", snapshot.Last, log.Last);
+        Invariant.Holds(log.Last.Term <= hardState.Term, "no entry's term exceeds the current term", log.Last, hardState);
         bool isWhole = recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
         bool isCommitKnown = committed > 0 || (isWhole && log.LastIndex == snapshot.Last.Index);
         _state = new RaftState(id, options, snapshots, log, snapshot, now)
@@ -245,27 +245,27 @@ public sealed partial class RaftNode
     /// </summary>
     private void CheckInvariants()
     {
-        Invariant.Holds(Log.Base.Index <= Snapshot.Last.Index, "the log begins where the snapshot ends, or before", Log.Base, Snapshot);
+        Invariant.Holds(Log.Base.Index <= Snapshot.Last.Index, "the log's base is not after the snapshot's last entry", Log.Base, Snapshot);
         _state.Commitment.CheckInvariants(Snapshot.Last.Index, Log.LastIndex);
         Tickets.CheckInvariants(Log.LastIndex, HardState);
         _election.CheckInvariants(Role, Now);
         _recovery.CheckInvariants(IsLeader, Term);
         _match.CheckInvariants(Term, Log.LastIndex);
         _state.Reads.CheckInvariants(IsLeader, Round);
-        Invariant.Holds(Log.Last.Term <= Term, "no entry is of a term that was not reached", Log.Last, Term);
-        Invariant.Holds(IsLeader == _leadership is not null, "exactly a leader has a leadership", Role, Term);
+        Invariant.Holds(Log.Last.Term <= Term, "no entry's term exceeds the current term", Log.Last, Term);
+        Invariant.Holds(IsLeader == _leadership is not null, "a node has leader state if and only if it is the leader", Role, Term);
         if (_leadership is null) return;
-        Invariant.Holds(Leader == Id, "a leader knows that it leads", Leader, Id);
+        Invariant.Holds(Leader == Id, "a leader records itself as the leader", Leader, Id);
         Invariant.Holds(!LacksData, "a leader has the data of its entries (W1)");
         _leadership.CheckInvariants();
     }
 
     private void SetHardState(HardState next)
     {
-        Invariant.Holds(next.Term >= Term, "the term never falls (E2)", next.Term, Term);
+        Invariant.Holds(next.Term >= Term, "the term never decreases (E2)", next.Term, Term);
         Invariant.Holds(
             next.Term > Term || HardState.VotedFor.IsNone || next.VotedFor == HardState.VotedFor,
-            "a vote is not taken back within its term (E1)", next, HardState);
+            "a vote does not change within its term (E1)", next, HardState);
         if (next == HardState) return;
         HardState = next;
         Effects.Persist.HardState = next;

@@ -85,7 +85,7 @@ internal sealed class RaftState
         get
         {
             bool isKnown = Log.TryTermAt(CommitIndex, out long term);
-            Invariant.Holds(isKnown, "what is committed is known", CommitIndex, Log.Base);
+            Invariant.Holds(isKnown, "the term of the entry at the commit index is known", CommitIndex, Log.Base);
             return new LogPosition(term, CommitIndex);
         }
     }
@@ -95,7 +95,7 @@ internal sealed class RaftState
 
     public void AdvanceTo(TimeSpan now)
     {
-        Invariant.Holds(now >= Now, "the monotonic clock does not go back", now, Now);
+        Invariant.Holds(now >= Now, "the monotonic clock never goes backward", now, Now);
         Now = now;
     }
 

@@ -28,7 +28,7 @@ internal sealed class ConfirmationRounds(int remembered)
     /// <summary>Starts the next round, and returns its number.</summary>
     public long Start(TimeSpan now)
     {
-        Invariant.Holds(now >= LastStartedAt, "rounds start one after the other", now, LastStartedAt);
+        Invariant.Holds(now >= LastStartedAt, "round start times never decrease", now, LastStartedAt);
         Last++;
         _startedAt[Last & (remembered - 1)] = now;
         IsStarting = true;

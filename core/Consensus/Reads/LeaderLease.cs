@@ -35,7 +35,7 @@ internal sealed class LeaderLease
     /// <param name="roundMin">The first round in which the new voters take part. Earlier rounds no longer renew the lease.</param>
     public void Revoke(long roundMin)
     {
-        Invariant.Holds(roundMin >= _roundMin, "rounds count on", roundMin, _roundMin);
+        Invariant.Holds(roundMin >= _roundMin, "round numbers never decrease", roundMin, _roundMin);
         Until = null;
         _roundMin = roundMin;
     }
@@ -51,5 +51,5 @@ internal sealed class LeaderLease
     }
 
     /// <summary>Called at the end of every pass.</summary>
-    public void CheckInvariants() => Invariant.Holds(!IsForfeited || Until is null, "a lease that was forfeited does not come back (R4)", IsForfeited, Until);
+    public void CheckInvariants() => Invariant.Holds(!IsForfeited || Until is null, "a forfeited lease is never renewed (R4)", IsForfeited, Until);
 }

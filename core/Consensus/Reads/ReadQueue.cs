@@ -24,7 +24,7 @@ internal sealed class ReadQueue
     /// <summary>Adds reads that have just arrived. All reads have the same timeout, so their deadlines are in queue order.</summary>
     public void Add(in ReadBatch batch, TimeSpan deadline)
     {
-        Invariant.Holds(_first == _end || deadline >= At(_end - 1).Deadline, "reads expire in the order in which they were asked for");
+        Invariant.Holds(_first == _end || deadline >= At(_end - 1).Deadline, "reads expire in the order in which they were requested");
         if (_end - _first == _ring.Length) Grow();
         At(_end++) = new Slot(batch, deadline);
     }
@@ -32,7 +32,7 @@ internal sealed class ReadQueue
     /// <summary>Assigns all new reads to a round that is starting now.</summary>
     public void Join(long round)
     {
-        Invariant.Holds(_new == _undecided || At(_new - 1).Round <= round, "rounds count on");
+        Invariant.Holds(_new == _undecided || At(_new - 1).Round <= round, "round numbers never decrease");
         for (; _new < _end; _new++) At(_new).Round = round;
     }
 
@@ -73,7 +73,7 @@ internal sealed class ReadQueue
     /// <summary>Called at the end of every pass.</summary>
     public void CheckInvariants(bool isLeader, long lastRound)
     {
-        Invariant.Holds(_first <= _undecided && _undecided <= _new && _new <= _end, "reads go on in the order in which they were asked for");
+        Invariant.Holds(_first <= _undecided && _undecided <= _new && _new <= _end, "reads advance in the order in which they were requested");
         Invariant.Holds(isLeader || _undecided == _end, "only a leader's reads wait for a confirmation", isLeader, _end - _undecided);
         Invariant.Holds(_undecided == _new || At(_new - 1).Round <= lastRound, "a read waits for a round that was started", _new, lastRound);
     }

@@ -25,7 +25,7 @@ internal sealed class LogPiece
     /// <summary>Adds the entry that precedes the first one.</summary>
     public void Prepend(in Entry entry)
     {
-        Invariant.Holds(entry.Index == First.Index - 1 && entry.Term <= First.Term, "an entry precedes the next (L1)", entry.Position, First);
+        Invariant.Holds(entry.Index == First.Index - 1 && entry.Term <= First.Term, "a prepended entry precedes the first one (L1)", entry.Position, First);
         _downwards.Add(entry);
     }
 

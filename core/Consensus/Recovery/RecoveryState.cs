@@ -47,7 +47,7 @@ internal sealed class RecoveryState
     /// <param name="term">The node's current term. Any lost data was acknowledged in this term or an earlier one.</param>
     public void Begin(RecoveryReason reason, ulong id, long term)
     {
-        Invariant.Holds(reason != RecoveryReason.None && id != 0, "a recovery has a reason and a number", reason, id);
+        Invariant.Holds(reason != RecoveryReason.None && id != 0, "a recovery has a reason and an id", reason, id);
         Reason = reason;
         Id = id;
         _termAtStart = term;
@@ -57,7 +57,7 @@ internal sealed class RecoveryState
     /// <summary>Ends the recovery, because the node no longer lacks any data.</summary>
     public void End()
     {
-        Invariant.Holds(Reason != RecoveryReason.Superseded, "an older image of a directory does not recover (Z4)", Reason, Id);
+        Invariant.Holds(Reason != RecoveryReason.Superseded, "a stale copy of a directory never completes recovery (Z4)", Reason, Id);
         Reason = RecoveryReason.None;
         IsLossAccepted = false;
     }
@@ -66,7 +66,7 @@ internal sealed class RecoveryState
     /// <param name="isOrdered">Whether an operator accepted the loss, in which case other nodes may hold more entries.</param>
     public void AcceptLoss(bool isOrdered)
     {
-        Invariant.Holds(IsRecovering && Reason != RecoveryReason.Superseded, "only a loss is accepted (Y3)", Reason, Id);
+        Invariant.Holds(IsRecovering && Reason != RecoveryReason.Superseded, "only a recovering node that is not a stale copy accepts a loss (Y3)", Reason, Id);
         IsLossAccepted = true;
         IsLossOrdered |= isOrdered;
     }
@@ -79,7 +79,7 @@ internal sealed class RecoveryState
     /// <summary>Records contact with a term's leader. Returns true for the first contact in that term, which discards the previous leader's target.</summary>
     public bool BeginTerm(long term)
     {
-        Invariant.Holds(term >= _term, "the term never falls (E2)", term, _term);
+        Invariant.Holds(term >= _term, "the term never decreases (E2)", term, _term);
         if (term == _term) return false;
         _term = term;
         _target = null;
@@ -115,8 +115,8 @@ internal sealed class RecoveryState
     /// <summary>Called at the end of every pass.</summary>
     public void CheckInvariants(bool isLeader, long term)
     {
-        Invariant.Holds(!isLeader || Counts, "a leader's word counts (Y1)", Reason, IsAbandoned);
+        Invariant.Holds(!isLeader || Counts, "a leader counts toward a quorum (Y1)", Reason, IsAbandoned);
         Invariant.Holds(IsRecovering || !IsLossAccepted, "only a recovering node accepts a loss (Y3)", Reason, IsLossAccepted);
-        Invariant.Holds(_term <= term, "no leader is of a term that was not reached", _term, term);
+        Invariant.Holds(_term <= term, "the recovery state's term does not exceed the node's term", _term, term);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class ClusterClock(TimeSpan start)
     /// <summary>The time to stamp the next entry with, in whole milliseconds.</summary>
     public TimeSpan Stamp(TimeSpan now)
     {
-        Invariant.Holds(now >= _heardAt, "the monotonic clock does not go back", now, _heardAt);
+        Invariant.Holds(now >= _heardAt, "the monotonic clock never goes backward", now, _heardAt);
         TimeSpan passed = now - _heardAt;
         TimeSpan stamp = Newest + new TimeSpan(passed.Ticks - (passed.Ticks % TimeSpan.TicksPerMillisecond));
 

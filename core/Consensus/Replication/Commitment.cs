@@ -32,7 +32,7 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// <summary>Called when this node has won an election, with the index that its first entry will have.</summary>
     public void BeginTerm(long firstIndex)
     {
-        Invariant.Holds(firstIndex > Index, "a new leader has everything that is committed (LC)", firstIndex, Index);
+        Invariant.Holds(firstIndex > Index, "a new leader has every committed entry (LC)", firstIndex, Index);
         TermStartIndex = firstIndex;
     }
 
@@ -48,7 +48,7 @@ internal sealed class Commitment(long index, bool isKnown = true)
     {
         if (reached <= Index) return false;
         bool isKnown = log.TryTermAt(reached, out long reachedTerm);
-        Invariant.Holds(isKnown, "what a majority holds is in the leader's log", reached, log.LastIndex);
+        Invariant.Holds(isKnown, "an index that a majority holds is in the leader's log", reached, log.LastIndex);
         if (reachedTerm != term) return false;
         Index = reached;
         return true;
@@ -77,14 +77,14 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// <summary>Sets the commit index to the end of a snapshot, after which the log restarts.</summary>
     public void Restart(long snapshotIndex)
     {
-        Invariant.Holds(snapshotIndex >= Index, "what is committed is not taken back (K3)", snapshotIndex, Index);
+        Invariant.Holds(snapshotIndex >= Index, "a snapshot never lowers the commit index (K3)", snapshotIndex, Index);
         Index = snapshotIndex;
     }
 
     /// <summary>Called at the end of every pass.</summary>
     public void CheckInvariants(long snapshotIndex, long lastIndex)
     {
-        Invariant.Holds(snapshotIndex <= Index, "a snapshot holds what is committed (K4)", snapshotIndex, Index);
-        Invariant.Holds(Index <= lastIndex, "what is committed is in the log (C2)", Index, lastIndex);
+        Invariant.Holds(snapshotIndex <= Index, "a snapshot contains only committed entries (K4)", snapshotIndex, Index);
+        Invariant.Holds(Index <= lastIndex, "the commit index does not exceed the last log index (C2)", Index, lastIndex);
     }
 }

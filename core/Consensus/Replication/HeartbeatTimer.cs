@@ -15,10 +15,10 @@ internal sealed class HeartbeatTimer(TimeSpan interval, TimeSpan electedAt)
     /// </summary>
     public void Advance(TimeSpan now)
     {
-        Invariant.Holds(now >= Deadline, "a heartbeat is sent when it is due", now, Deadline);
+        Invariant.Holds(now >= Deadline, "a heartbeat is not sent before it is due", now, Deadline);
         Deadline += interval;
         if (Deadline <= now) Deadline = now + interval;
-        Invariant.Holds(Deadline > now, "the next heartbeat lies ahead (S4)", Deadline, now);
+        Invariant.Holds(Deadline > now, "the next heartbeat is in the future (S4)", Deadline, now);
     }
 
     /// <summary>Makes the next heartbeat due no later than the given time.</summary>

@@ -34,7 +34,7 @@ internal sealed class LeaderMatch
 
     private void BeginTerm(long term)
     {
-        Invariant.Holds(term >= _term, "the term never falls (E2)", term, _term);
+        Invariant.Holds(term >= _term, "the term never decreases (E2)", term, _term);
         if (term == _term) return;
         _term = term;
         _index = _round = 0;
@@ -42,5 +42,5 @@ internal sealed class LeaderMatch
 
     /// <summary>Called at the end of every pass.</summary>
     public void CheckInvariants(long term, long lastIndex) =>
-        Invariant.Holds(IndexIn(term) <= lastIndex, "what a leader has given is in the log", IndexIn(term), lastIndex);
+        Invariant.Holds(IndexIn(term) <= lastIndex, "the index that matches the leader's log does not exceed the last log index", IndexIn(term), lastIndex);
 }

@@ -232,7 +232,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Records an append that has been sent. <paramref name="lastIndex"/> is the index of its last entry.</summary>
     public void OnSent(long lastIndex, long bytes, TimeSpan now)
     {
-        Invariant.Holds(lastIndex >= Next - 1, "a message goes on where the last one ended", lastIndex, Next);
+        Invariant.Holds(lastIndex >= Next - 1, "a message does not end before the previous one ended", lastIndex, Next);
         if (Stage.IsProbing())
         {
             (ProbeSentAt, _probedNext) = (now, Next);
@@ -287,7 +287,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         if (previousIndex <= Match || Stage.NeedsSnapshot()) return false;
         if (Stage.IsProbing() && previousIndex != Next - 1) return false;
         Next = Math.Max(Match, Math.Min(agreeAt, previousIndex - 1)) + 1;
-        Invariant.Holds(Next <= previousIndex, "a refused position is not sent again", Next, previousIndex);
+        Invariant.Holds(Next <= previousIndex, "a rejected position is not sent again", Next, previousIndex);
         Probe();
         return true;
     }
@@ -308,13 +308,13 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Called at the end of every pass of a leader.</summary>
     public void CheckInvariants(long lastIndex)
     {
-        Invariant.Holds(0 <= Match && Match < Next, "a leader sends what the peer is not known to hold", Match, Next);
-        Invariant.Holds(Next <= lastIndex + 1, "a leader sends what is in its log", Next, lastIndex);
-        Invariant.Holds(Stage.IsPipelining() || Inflight.Count == 0, "only entries are pipelined", Stage, Inflight.Count);
-        Invariant.Holds(Stage.IsProbing() || ProbeSentAt is null, "only a probe waits for its answer", Stage, ProbeSentAt);
-        Invariant.Holds(Stage.NeedsSnapshot() == Delivery is not null, "a follower has a delivery exactly while it needs a snapshot", Stage, Delivery);
+        Invariant.Holds(0 <= Match && Match < Next, "a peer's match index is non-negative and below its next index", Match, Next);
+        Invariant.Holds(Next <= lastIndex + 1, "a peer's next index is at most one past the leader's last index", Next, lastIndex);
+        Invariant.Holds(Stage.IsPipelining() || Inflight.Count == 0, "appends are in flight only in a pipelining stage", Stage, Inflight.Count);
+        Invariant.Holds(Stage.IsProbing() || ProbeSentAt is null, "a probe is outstanding only in a probing stage", Stage, ProbeSentAt);
+        Invariant.Holds(Stage.NeedsSnapshot() == Delivery is not null, "a follower has a delivery if and only if it needs a snapshot", Stage, Delivery);
         bool isInTransit = Stage is PeerStage.ReceivingSnapshot or PeerStage.InstallingSnapshot;
-        Invariant.Holds(isInTransit == Transfer is not null, "a snapshot is in transit exactly while it is received or installed", Stage, Transfer);
+        Invariant.Holds(isInTransit == Transfer is not null, "a transfer exists exactly while a snapshot is being received or installed", Stage, Transfer);
     }
 
     /// <summary>Updates <see cref="Stall"/>. Called in every pass, before the leader sends to the follower.</summary>
@@ -336,7 +336,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Starts a <see cref="SnapshotReason.Repair"/>. Does nothing during a repair, or soon after one has stalled.</summary>
     internal void BeginRepair(long commitIndex, TimeSpan now)
     {
-        Invariant.Holds(Transfer is null && commitIndex > 0, "a repair begins with a committed state of its own (K6)", Stage, commitIndex);
+        Invariant.Holds(Transfer is null && commitIndex > 0, "a repair starts with a positive commit index and no transfer (K6)", Stage, commitIndex);
         if (IsUnderRepair || now < _nextRepairAt) return;
         Delivery = new SnapshotDelivery(SnapshotReason.Repair, commitIndex, Stall);
         Enter(PeerStage.AwaitingSnapshot);
@@ -346,7 +346,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Resumes sending entries. If the repair had stalled, for example on a full disk, the next attempt waits for as long as this one took.</summary>
     internal void GiveUpRepair(TimeSpan now)
     {
-        Invariant.Holds(IsUnderRepair, "a repair that is given up was under way (K6)", Stage, Delivery);
+        Invariant.Holds(IsUnderRepair, "only a repair in progress is abandoned (K6)", Stage, Delivery);
         if (Stall.HasExpired) _nextRepairAt = now + Stall.Limit;
         Enter(PeerStage.Probing);
     }
@@ -356,7 +356,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal void BeginTransfer(SnapshotTransfer transfer)
     {
-        Invariant.Holds(!transfer.Snapshot.IsNone, "a peer is sent a snapshot that there is (K2)", transfer.Snapshot, Next);
+        Invariant.Holds(!transfer.Snapshot.IsNone, "a transfer starts with an existing snapshot (K2)", transfer.Snapshot, Next);
         Enter(PeerStage.ReceivingSnapshot);
         Delivery!.BeginTransfer(transfer);
     }
@@ -364,7 +364,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Records how many bytes of the snapshot the follower has. That can be fewer than before, if it has lost or rejected them.</summary>
     internal void OnBytesConfirmed(long nextOffset, TimeSpan now)
     {
-        Invariant.Holds(Transfer is not null, "bytes are confirmed of a state on its way", Stage, nextOffset);
+        Invariant.Holds(Transfer is not null, "bytes are confirmed only during a snapshot transfer", Stage, nextOffset);
         Transfer.OnProgress(nextOffset, now);
         Enter(Transfer.Confirmed < Transfer.Snapshot.Bytes ? PeerStage.ReceivingSnapshot : PeerStage.InstallingSnapshot);
     }
@@ -395,7 +395,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>Changes the stage, and discards the data that the new stage does not use.</summary>
     private void Enter(PeerStage next)
     {
-        Invariant.Holds(next.MayFollow(Stage), "a follower's stage changes only as the table allows", Stage, next);
+        Invariant.Holds(next.MayFollow(Stage), "a follower's stage changes only by an allowed transition", Stage, next);
         if (!next.IsPipelining()) Inflight.Clear();
         if (!next.NeedsSnapshot()) Delivery = null;
         ProbeSentAt = null;

@@ -139,7 +139,7 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     {
         foreach (PeerProgress peer in _peers)
         {
-            Invariant.Holds(peer.Id != self, "a leader is no peer of itself");
+            Invariant.Holds(peer.Id != self, "a leader is not its own peer");
             Invariant.Holds(peer.LeavesAt > 0 != membership.IsMember(peer.Id), "a peer is a member or has left", peer.Id, peer.LeavesAt);
             peer.CheckInvariants(lastIndex);
         }

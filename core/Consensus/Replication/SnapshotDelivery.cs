@@ -78,7 +78,7 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
     public void Renew(long commitIndex)
     {
         bool isNewer = commitIndex > Transfer?.Snapshot.Last.Index;
-        Invariant.Holds(isNewer && reason == SnapshotReason.LogCompacted, "a renewal replaces a transfer by a newer snapshot", reason, commitIndex);
+        Invariant.Holds(isNewer && reason == SnapshotReason.LogCompacted, "only a compaction transfer is renewed, with a newer snapshot", reason, commitIndex);
         if (!HasStateShrunk) _renewalGrowth = Math.Min(_renewalGrowth * 2, RenewalGrowthMax);
         (NeededIndex, _capturedBytes) = (commitIndex, stall.Last.StateBytes);
         stall.Restart();

@@ -70,7 +70,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     public void OnAsked(TimeSpan now)
     {
-        Invariant.Holds(IsQuestionDue, "a question is asked once");
+        Invariant.Holds(IsQuestionDue, "the query for a peer's offset is sent only when it is due");
         (IsQuestionDue, _hasAskedSinceRepeat, _heardAt) = (false, true, now);
         if (_openQuestions.Count == OpenQuestionsMax) _openQuestions.RemoveAt(0);
         _openQuestions.Add(new Question(Next, _sentEnd));
@@ -78,8 +78,8 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     public void OnSent(int bytes)
     {
-        Invariant.Holds(!IsAsking, "nothing is sent before the peer has said what it has", Snapshot, Next);
-        Invariant.Holds(bytes > 0 && Next + bytes <= Snapshot.Bytes, "what is sent is in the snapshot", Next, bytes);
+        Invariant.Holds(!IsAsking, "no bytes are sent before the peer has reported its offset", Snapshot, Next);
+        Invariant.Holds(bytes > 0 && Next + bytes <= Snapshot.Bytes, "the bytes that are sent lie within the snapshot", Next, bytes);
         Next += bytes;
         _sentEnd = Math.Max(_sentEnd, Next);
     }

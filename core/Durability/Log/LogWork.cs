@@ -117,7 +117,7 @@ public sealed class LogWork
     {
         ArgumentNullException.ThrowIfNull(batch);
         Invariant.Holds(batch.Ticket > _lastAdded, "batches are written in the order of their tickets (D9)", batch.Ticket, _lastAdded);
-        Invariant.Holds(!_isStopping, "nothing is submitted to a log that stops");
+        Invariant.Holds(!_isStopping, "nothing is submitted to a log that is stopping");
         _lastAdded = batch.Ticket;
         _waiting.Enqueue(batch);
         _room.OnAdded(batch);
@@ -209,7 +209,7 @@ public sealed class LogWork
     /// <exception cref="IOException">The device failed.</exception>
     public bool Finish()
     {
-        Invariant.Holds(IsOver, "a log is finished when nothing is left to do");
+        Invariant.Holds(IsOver, "a log is finished only when no work remains");
         try
         {
             // Record the commit index only if nothing was abandoned, because abandoned batches may contain committed entries.

@@ -31,8 +31,8 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
     /// <summary>Issues the ticket for a batch. The ticket covers the log and the hard state as they are now.</summary>
     public long Seal(long lastIndex, HardState hardState, TimeSpan now)
     {
-        Invariant.Holds(lastIndex >= DurableIndex, "what is durable is in the log (D1)", lastIndex, DurableIndex);
-        Invariant.Holds(hardState.Term >= DurableHardState.Term, "the term never falls (E2)", hardState, DurableHardState);
+        Invariant.Holds(lastIndex >= DurableIndex, "the durable index does not exceed the last log index (D1)", lastIndex, DurableIndex);
+        Invariant.Holds(hardState.Term >= DurableHardState.Term, "the term never decreases (E2)", hardState, DurableHardState);
         _pending.Enqueue(new PendingTicket(++Last, lastIndex, hardState, now));
         return Last;
     }
@@ -40,17 +40,17 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
     /// <summary>Records that a ticket has completed, so that everything up to it is durable.</summary>
     public void Complete(long ticket)
     {
-        Invariant.Holds(ticket <= Last, "only tickets that were handed out come back (D3)", ticket, Last);
+        Invariant.Holds(ticket <= Last, "only tickets that were issued are completed (D3)", ticket, Last);
         while (_pending.TryPeek(out PendingTicket done) && done.Ticket <= ticket)
         {
             _pending.Dequeue();
-            Invariant.Holds(done.LastIndex >= DurableIndex, "a ticket takes back nothing that is durable (D2)", done.LastIndex, DurableIndex);
+            Invariant.Holds(done.LastIndex >= DurableIndex, "completing a ticket never lowers the durable index (D2)", done.LastIndex, DurableIndex);
             DurableIndex = done.LastIndex;
             DurableHardState = done.HardState;
             Durable = done.Ticket;
         }
 
-        Invariant.Holds(Durable >= ticket, "a ticket that has come back is durable", Durable, ticket);
+        Invariant.Holds(Durable >= ticket, "a completed ticket is durable", Durable, ticket);
     }
 
     /// <summary>
@@ -79,9 +79,9 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
     /// <summary>Called at the end of every pass.</summary>
     public void CheckInvariants(long lastIndex, HardState hardState)
     {
-        Invariant.Holds(DurableIndex <= lastIndex, "what is durable is in the log (D1)", DurableIndex, lastIndex);
-        Invariant.Holds(DurableHardState.Term <= hardState.Term, "a durable term has been reached", DurableHardState, hardState);
-        Invariant.Holds(Durable + _pending.Count == Last, "every ticket handed out is durable or under way (D3)", Durable, Last);
+        Invariant.Holds(DurableIndex <= lastIndex, "the durable index does not exceed the last log index (D1)", DurableIndex, lastIndex);
+        Invariant.Holds(DurableHardState.Term <= hardState.Term, "the durable term does not exceed the current term", DurableHardState, hardState);
+        Invariant.Holds(Durable + _pending.Count == Last, "every issued ticket is durable or pending (D3)", Durable, Last);
     }
 
     private readonly record struct PendingTicket(long Ticket, long LastIndex, HardState HardState, TimeSpan SealedAt);

@@ -29,7 +29,7 @@ public sealed class ScrubSchedule
     /// <summary>Records a completed step. Call it only if the schedule has limits, because otherwise no step is scheduled.</summary>
     public void OnStep(in ScrubStep step, TimeSpan now)
     {
-        Invariant.Holds(_limits is not null, "a piece is read only when one is due");
+        Invariant.Holds(_limits is not null, "a scrub step runs only if the schedule has limits");
         _next = now + TimeSpan.FromSeconds((double)step.Bytes / _limits.BytesPerSecond);
         if (!step.EndsPass) return;
         TimeSpan begins = _passBegan + _limits.Interval;

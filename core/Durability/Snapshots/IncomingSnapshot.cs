@@ -15,7 +15,7 @@ internal sealed class IncomingSnapshot
     /// </summary>
     public bool TryReceive(SnapshotId snapshot, long term)
     {
-        Invariant.Holds(term >= _term, "the term never falls (E2)", term, _term);
+        Invariant.Holds(term >= _term, "the term never decreases (E2)", term, _term);
         if (term == _term && snapshot.Last.Index < _snapshot.Last.Index) return false;
         _snapshot = snapshot;
         _term = term;

@@ -46,7 +46,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     public bool Compact(
         RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null, long retainedBytes = 0)
     {
-        Invariant.Holds(snapshotIndex <= log.LastIndex, "log and snapshot join (K4)", snapshotIndex, log.LastIndex);
+        Invariant.Holds(snapshotIndex <= log.LastIndex, "the snapshot does not end after the log (K4)", snapshotIndex, log.LastIndex);
         long through = Math.Min(snapshotIndex - policy.RetainedEntries, transferIndex);
         bool isDamaged = CorruptedThrough > log.Base.Index && CorruptedThrough <= snapshotIndex;
         if (isDamaged || (keepsLeast && retainedBytes == 0)) through = snapshotIndex;
@@ -55,7 +55,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
         if (through >= log.FirstIndex) beforeDrop?.Invoke(through);
         if (through >= log.FirstIndex) log.DropThrough(through);
         else if (!_isDropOwed || appliedIndex < log.Base.Index) return false;
-        Invariant.Holds(log.Base.Index <= snapshotIndex, "what was dropped is in a snapshot (K2)", log.Base, snapshotIndex);
+        Invariant.Holds(log.Base.Index <= snapshotIndex, "compacted entries are covered by a snapshot (K2)", log.Base, snapshotIndex);
         _isDropOwed = false;
         return true;
     }

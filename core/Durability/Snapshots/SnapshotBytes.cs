@@ -40,7 +40,7 @@ public sealed class SnapshotBytes
     /// <summary>Reduces the length, when fewer bytes were written than were rented.</summary>
     public void Shorten(int length)
     {
-        Invariant.Holds(length >= 0 && length <= Length, "bytes are only left out at the end", length, Length);
+        Invariant.Holds(length >= 0 && length <= Length, "the shortened length is between 0 and the current length", length, Length);
         Length = length;
     }
 

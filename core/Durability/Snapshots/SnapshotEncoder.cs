@@ -38,7 +38,7 @@ public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = defau
     public void Write(IBufferWriter<byte> output, SnapshotSection section, ReadOnlySpan<byte> piece)
     {
         ArgumentNullException.ThrowIfNull(output);
-        Invariant.Holds(piece.Length <= SnapshotFormat.ChunkBytesMax, "a piece of a snapshot is not larger than a reader believes", piece.Length, section);
+        Invariant.Holds(piece.Length <= SnapshotFormat.ChunkBytesMax, "a snapshot piece does not exceed the size that readers accept", piece.Length, section);
         int length = SnapshotFormat.ChunkHeaderBytes + piece.Length;
         Span<byte> chunk = output.GetSpan(length)[..length];
         piece.CopyTo(chunk[SnapshotFormat.ChunkHeaderBytes..]);

@@ -75,7 +75,7 @@ internal sealed class Comparison
 
     public void OnCheck(long index, bool withState)
     {
-        Invariant.Holds(index == 0 || index > Math.Max(CheckIndex, AgreedIndex), "checks follow one another in the log (U9)", index, Math.Max(CheckIndex, AgreedIndex));
+        Invariant.Holds(index == 0 || index > Math.Max(CheckIndex, AgreedIndex), "check indexes increase along the log (U9)", index, Math.Max(CheckIndex, AgreedIndex));
         (CheckIndex, _isWithState, IsStateAgreed) = (index, withState, false);
         AreRepliesUnchecked = false;
         IsStateUnchecked &= !withState;
@@ -108,7 +108,7 @@ internal sealed class Comparison
         if (repliesDiffer || statesDiffer) DisputedIndex = CheckIndex;
         else if (AgreedIndex == CheckIndex) DisputedIndex = 0;
         Invariant.Holds(Math.Max(AgreedIndex, DisputedIndex) <= CheckIndex, "nothing is agreed or disputed beyond the newest check (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
-        Invariant.Holds(!IsStateAgreed || IsSettled, "a majority with one state has given the same replies, and ends a dispute (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
+        Invariant.Holds(!IsStateAgreed || IsSettled, "a majority that agrees on the state also agrees on the replies, and ends a dispute (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
         return (agreesOnReplies, agreesOnState);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class CatchUp
 
     public MachineStep TakeNext()
     {
-        Invariant.Holds(Position >= 0, "a replica that catches up has every step (U8)", Position, _journal.Count);
+        Invariant.Holds(Position >= 0, "the journal has every step that a catching-up replica needs (U8)", Position, _journal.Count);
         return _journal[Position++];
     }
 

@@ -198,7 +198,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     {
         MachineImage image = build.Image;
         Invariant.Holds(IsHalted, "only a halted replica's state is replaced (U8)", replica.Name, IsReplaying);
-        Invariant.Holds(image.Index <= set.PublishedIndex, "a replica is not built ahead of its node (U8)", image.Index, set.PublishedIndex);
+        Invariant.Holds(image.Index <= set.PublishedIndex, "a rebuilt replica is not ahead of its node (U8)", image.Index, set.PublishedIndex);
         if (image.Header.Files is null && (build.Failure ?? build.Code.TryRestore(build.Take(), image.Index)) is { } failure)
         {
             // If a peer's state is unusable here, the original cause of the halt is still the one to report.

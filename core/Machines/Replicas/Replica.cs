@@ -324,7 +324,7 @@ internal sealed class Replica
     /// <summary>Executes one step of the journal, or resumes if none is left. Call it between runs of entries, while <see cref="HasStepsToTake"/>.</summary>
     public void CatchUp()
     {
-        Invariant.Holds(HasStepsToTake, "a replica that catches up runs only when it is verified (U8)", Name, Steps);
+        Invariant.Holds(HasStepsToTake, "a replica catches up only while it has steps to execute (U8)", Name, Steps);
         if (_recovery?.CatchUp is { } catchUp) _recovery.TakeStep(catchUp);
     }
 

@@ -89,7 +89,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         foreach (AccessCommand command in RootAccount.Requiring)
         {
             bool isProposed = raft.Propose(EntryKind.Command, RootAccount.PayloadOf(command), now, out _proposed);
-            Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+            Invariant.Holds(isProposed, "a leader that accepts proposals accepts its own");
         }
     }
 

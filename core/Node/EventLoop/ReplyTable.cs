@@ -90,9 +90,9 @@ internal sealed class ReplyTable : IReplySink
 
     private Waiter Remove(ulong token)
     {
-        Invariant.Holds(token < (ulong)_waiters.Count, "an answer goes to a caller that waits", token, _waiters.Count);
+        Invariant.Holds(token < (ulong)_waiters.Count, "a response goes to a waiting caller", token, _waiters.Count);
         Waiter waiter = _waiters[(int)token];
-        Invariant.Holds(waiter.Receiver is not null, "everything is answered once", token, _waiters.Count);
+        Invariant.Holds(waiter.Receiver is not null, "each request gets only one response", token, _waiters.Count);
         _waiters[(int)token] = default;
         _free.Push((int)token);
         return waiter;

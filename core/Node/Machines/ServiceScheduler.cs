@@ -90,6 +90,6 @@ internal sealed class ServiceScheduler(MachineManager machines, RaftNode raft, M
     private void Propose(ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
-        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+        Invariant.Holds(isProposed, "a leader that accepts proposals accepts its own");
     }
 }

@@ -37,7 +37,7 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
 
     public PendingOrder Add(PendingOrder order)
     {
-        Invariant.Holds(order.Order.IsWellFormed, "an order is checked where it is given");
+        Invariant.Holds(order.Order.IsWellFormed, "an admin request is validated before it is queued");
         if (_orders.Count < OrdersMax) _orders.Add(order);
         else order.Result = new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false);
         return order;

@@ -48,7 +48,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         OrderKind.Change => Change(order, now),
         OrderKind.Transfer => Transfer(order.Node, now),
         OrderKind.StepDown => order.Node == raft.Id ? StepDown(now) : Done,
-        _ => throw new InvariantViolationException($"unknown order {order.Kind}"),
+        _ => throw new InvariantViolationException($"unknown admin request {order.Kind}"),
     };
 
     private OrderAnswer Join(MemberOrder order, TimeSpan now)
@@ -149,7 +149,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         Membership before = raft.Membership;
         MembershipStatus status = raft.ChangeMembership(changes, now);
         if (status == MembershipStatus.WouldStop) return new OrderAnswer(OrderStatus.NoQuorum);
-        Invariant.Holds(status == MembershipStatus.Proposed, "an order is checked before it is proposed", status, order);
+        Invariant.Holds(status == MembershipStatus.Proposed, "an admin request is validated before it is proposed", status, order);
         raft.Effects.Events.Add(new ChangeProposed(changes, order, before));
         return new OrderAnswer(OrderStatus.Begun);
     }

@@ -33,7 +33,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     /// <inheritdoc cref="Node.SubmitRead"/>
     public void Submit(ulong token, ReadConsistency consistency)
     {
-        Invariant.Holds(consistency is ReadConsistency.Eventual or ReadConsistency.Linearizable or ReadConsistency.Lease, "a read has a consistency", consistency, token);
+        Invariant.Holds(consistency is ReadConsistency.Eventual or ReadConsistency.Linearizable or ReadConsistency.Lease, "a read has a valid consistency level", consistency, token);
         if (StatusAtOnce(consistency) is { } status)
         {
             replies.OnReadResult(token, status, applier.AppliedIndex);
@@ -152,7 +152,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         }
 
         bool asked = raft.RequestRead(batch, now + options.ForwardTimeout, now);
-        Invariant.Holds(asked, "a leader takes reads");
+        Invariant.Holds(asked, "a leader accepts reads");
     }
 
     /// <summary>
@@ -170,7 +170,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
 
     private void Release(List<ulong> tokens, ReadStatus status)
     {
-        Invariant.Holds(tokens.Count <= Count, "a read that is answered has been counted (S3)", tokens.Count, Count);
+        Invariant.Holds(tokens.Count <= Count, "every completed read was counted (S3)", tokens.Count, Count);
         foreach (ulong token in tokens) replies.OnReadResult(token, status, applier.AppliedIndex);
         Count -= tokens.Count;
         tokens.Clear();

@@ -154,7 +154,7 @@ internal sealed class GapFiller
                 _fill = null;
                 break;
             default:
-                Invariant.Broken("unknown progress of a fill");
+                Invariant.Broken("unknown progress of a log repair");
                 break;
         }
     }

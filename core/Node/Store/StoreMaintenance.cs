@@ -138,7 +138,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     private void Propose(ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
-        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+        Invariant.Holds(isProposed, "a leader that accepts proposals accepts its own");
     }
 
     /// <summary>

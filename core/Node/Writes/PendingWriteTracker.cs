@@ -44,14 +44,14 @@ internal sealed class PendingWriteTracker(NodeOptions options)
     public void Remove(int bytes)
     {
         (Count, Bytes) = (Count - 1, Bytes - bytes);
-        Invariant.Holds(Count >= ProposedCount, "a write leaves the ledger once, and after its cost (S3)", Count, ProposedCount);
-        Invariant.Holds(Count == 0 ? Bytes == 0 : Bytes >= 0, "a write takes as many bytes out of the ledger as it has brought (S3)", Count, Bytes);
+        Invariant.Holds(Count >= ProposedCount, "a pending write is removed once, and after its cost is released (S3)", Count, ProposedCount);
+        Invariant.Holds(Count == 0 ? Bytes == 0 : Bytes >= 0, "removing a pending write subtracts the bytes that it added (S3)", Count, Bytes);
     }
 
     /// <summary>Adds the cost of a write that has been proposed.</summary>
     public void Charge(in WriteCost cost)
     {
-        Invariant.Holds(ProposedCount < Count, "a proposed write has been entered", ProposedCount, Count);
+        Invariant.Holds(ProposedCount < Count, "a proposed write is tracked as pending", ProposedCount, Count);
         (ProposedCount, Growth, DeletionBytes) = (ProposedCount + 1, Growth + cost.Growth, DeletionBytes + cost.DeletionBytes);
         if (cost.Machine is { } machine) _countsByMachine[machine] = CountFor(machine) + cost.Commands;
     }

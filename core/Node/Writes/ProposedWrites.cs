@@ -58,7 +58,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     {
         if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != position.Index) return;
         RemoveOldest();
-        Invariant.Holds(proposal.Position == position, "a proposal is answered by its own entry (X1)", proposal.Position, position);
+        Invariant.Holds(proposal.Position == position, "a proposal is completed by its own entry (X1)", proposal.Position, position);
 
         // A state that may differ from the cluster's may also produce a wrong reply.
         bool isCertain = !condition.IsInDoubt && !IsRejectionOfOneCopy(status, proposal);

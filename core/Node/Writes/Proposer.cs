@@ -157,7 +157,7 @@ internal sealed class Proposer(
         }
 
         bool isProposed = raft.Propose(write.Command.Kind, write.Command.Payload, now, out LogPosition position);
-        Invariant.Holds(isProposed, "a write that no check refuses is proposed");
+        Invariant.Holds(isProposed, "a write that passes every check is proposed");
         Values.OnProposed(position.Index, cost);
         StoreCommand? parsed = ledger.Bytes <= options.PendingWriteBytesMax / ParsedShare ? Store?.Engine.Parser.Parsed : null;
         proposed.Add(position, write, cost, parsed);

@@ -58,7 +58,7 @@ public sealed partial class ClientRouter
                 _port.FailRead(id, status);
                 return false;
             default:
-                Invariant.Broken("a read is done, asked again, or failed");
+                Invariant.Broken("a read is completed, retried or failed");
                 return false;
         }
     }

@@ -102,7 +102,7 @@ public sealed class RequestTries
                 bool isRoundOver = (_turn - First) % _endpoints == 0;
                 return isRoundOver && !namesAnother ? TryStep.AgainLater : TryStep.Again;
             default:
-                throw new InvariantViolationException($"unknown end of a try {end}");
+                throw new InvariantViolationException($"unknown outcome of an attempt {end}");
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed partial class SessionClient
             return;
         }
 
-        Invariant.Holds(_bySequence.Find(refused.Sequence) == refused, "only operations of the session are refused by it");
+        Invariant.Holds(_bySequence.Find(refused.Sequence) == refused, "a session rejects only its own operations");
         _sessionId = 0;
         _sessionsInVain = _sessionIsOfUse ? 0 : _sessionsInVain + 1;
         _sessionIsOfUse = false;

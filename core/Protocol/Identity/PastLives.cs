@@ -22,7 +22,7 @@ public readonly struct PastLives : IEquatable<PastLives>
     /// <param name="nonces">At most <see cref="Max"/> nonces, newest first.</param>
     public PastLives(params ReadOnlySpan<uint> nonces)
     {
-        Invariant.Holds(nonces.Length <= Max, "a past is as long as is remembered", nonces.Length, Max);
+        Invariant.Holds(nonces.Length <= Max, "the number of past incarnations does not exceed the limit", nonces.Length, Max);
         _nonces = nonces.IsEmpty ? null : nonces.ToArray();
     }
 

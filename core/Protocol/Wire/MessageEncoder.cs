@@ -26,7 +26,7 @@ public static class MessageEncoder
         buffer.Shorten(body.Remaining);
         if (!attachment.Bytes.IsEmpty) attachment.Bytes.CopyTo(buffer.Extend(attachment.Bytes.Length));
         (long previousIndex, int count) = body.Announced;
-        Invariant.Holds(count == attachment.Entries.Length + attachment.MoreEntries.Length, "a message carries the entries that it announces");
+        Invariant.Holds(count == attachment.Entries.Length + attachment.MoreEntries.Length, "a message carries as many entries as it declares");
         if (count > 0) WriteEntries(buffer, attachment, previousIndex);
         buffer.End();
     }
@@ -70,7 +70,7 @@ public static class MessageEncoder
     {
         foreach (ref readonly Entry entry in entries)
         {
-            Invariant.Holds(entry.Index == ++previousIndex, "entries leave without gaps", entry.Index, previousIndex);
+            Invariant.Holds(entry.Index == ++previousIndex, "entries are sent without gaps", entry.Index, previousIndex);
             body.Position(entry.Position).Int32(entry.Payload.Length).UInt32((uint)entry.Kind).UInt64(entry.Stamp.Value);
         }
     }

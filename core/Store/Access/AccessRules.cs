@@ -46,7 +46,7 @@ internal static class AccessRules
             AccessAction.RevokePermission => WithKeys(Besides(role, command.Keys)),
             AccessAction.GrantServicePermission => WithServices(Besides(role, command.Service!).Append(command.Service!)),
             AccessAction.RevokeServicePermission => WithServices(Besides(role, command.Service!)),
-            _ => throw new InvariantViolationException($"{command.Action} changes no user and no role"),
+            _ => throw new InvariantViolationException($"{command.Action} does not change a user or a role"),
         };
 
         AccessTables WithKeys(IEnumerable<KeyPermission> permissions) =>

@@ -17,7 +17,7 @@ internal sealed class AccessState
 
     private AccessState(long revision, long enabledAt, AccessTables tables)
     {
-        Invariant.Holds(enabledAt <= revision, "turning authentication on is a change", enabledAt, revision);
+        Invariant.Holds(enabledAt <= revision, "authentication was enabled at or before the current revision", enabledAt, revision);
         Invariant.Holds(enabledAt == 0 || AccessRules.ValidateEnable(tables) == AccessStatus.Ok, "root has its role while authentication is on", enabledAt, revision);
         (Revision, EnabledAt, _tables) = (revision, enabledAt, tables);
         if (revision == 0)
@@ -140,7 +140,7 @@ internal sealed class AccessState
         FieldWriter fields = new FieldWriter(bytes).Number(Revision).Number(EnabledAt).Number(_tables.Users.Count);
         foreach (Account user in _tables.Users.Values) user.Write(fields);
         fields.Roles([.. _tables.Roles.Values]);
-        Invariant.Holds(bytes.WrittenCount == ByteCount, "the limit of users and roles counts their bytes", bytes.WrittenCount, ByteCount);
+        Invariant.Holds(bytes.WrittenCount == ByteCount, "users and roles encode to their counted size", bytes.WrittenCount, ByteCount);
         var hash = default(StateHash);
         hash.Add(bytes.WrittenSpan);
         return new Encoded(bytes.WrittenSpan.ToArray(), hash.Value());

@@ -68,7 +68,7 @@ internal sealed record AccessTables
     public AccessTables With(Account user)
     {
         AccessTables others = FindUser(user.Name) is { } old ? Without(old) : this;
-        Invariant.Holds(others.FindLogin(user.Login) is null, "a login is of one user", user.Login, user.Name);
+        Invariant.Holds(others.FindLogin(user.Login) is null, "a login ID belongs to only one user", user.Login, user.Name);
         Invariant.Holds(Array.TrueForAll(user.Roles, MayGrant), "a user has only roles that exist", user.Name, user.Roles.Length);
         (int bytes, ulong digest) = Measure(user);
         return others with
@@ -83,7 +83,7 @@ internal sealed record AccessTables
 
     public AccessTables Without(Account user)
     {
-        Invariant.Holds(ReferenceEquals(FindLogin(user.Login), user), "a user leaves with its login", user.Login, user.Name);
+        Invariant.Holds(ReferenceEquals(FindLogin(user.Login), user), "a removed user owns its login ID", user.Login, user.Name);
         (int bytes, ulong digest) = Measure(user);
         return this with
         {

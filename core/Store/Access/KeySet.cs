@@ -43,7 +43,7 @@ internal sealed class KeySet
             if (_intervals[at].End.Length == 0) return true;
             int found = keys.IndexOf(_intervals[at].End);
             int behind = found < 0 ? ~found : found;
-            Invariant.Holds(behind > next, "an interval ends behind a key that it has", behind, next);
+            Invariant.Holds(behind > next, "an interval ends after every key that it contains", behind, next);
             next = behind;
         }
 

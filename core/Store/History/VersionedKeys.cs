@@ -141,8 +141,8 @@ internal sealed class VersionedKeys
         }
 
         _changes.DropFirst(count);
-        Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "whole revisions are dropped (V4)", HistoryRevisions, _changes.Count);
-        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the bytes of history are those of its changes (V4)", HistoryBytes, _changes.Count);
+        Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "only complete revisions are dropped (V4)", HistoryRevisions, _changes.Count);
+        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the history's byte count matches its changes (V4)", HistoryBytes, _changes.Count);
         return count;
     }
 
@@ -163,15 +163,15 @@ internal sealed class VersionedKeys
         {
             Row row = changes[i].Record;
             if (i > unordered && changes[i - unordered - 1].Revision == row.ModifyRevision)
-                Invariant.Holds(changes[i - 1].IsBefore(row.Step, row.KeyBytes), "a large revision is in order (V4)", row.ModifyRevision, i);
+                Invariant.Holds(changes[i - 1].IsBefore(row.Step, row.KeyBytes), "the changes of a large revision are sorted (V4)", row.ModifyRevision, i);
             if (row.IsTombstone) Meet(row);
             if (changes[i].Replaced is { } replaced) Meet(replaced);
         }
 
         foreach (Slab slab in Rows.Table.Slabs) versions -= slab.Count - slab.DeadCount;
         Invariant.Holds(versions == 0, "the live rows of the slabs are the versions of the state (V5)", versions, 0);
-        Invariant.Holds(sum == Digest, "the digest that is kept is that of the records (S2)", sum, Digest);
-        Invariant.Holds(bytes == LiveBytes, "the bytes that are counted are those of the records", bytes, LiveBytes);
+        Invariant.Holds(sum == Digest, "the maintained digest matches the records (S2)", sum, Digest);
+        Invariant.Holds(bytes == LiveBytes, "the live byte count matches the records", bytes, LiveBytes);
         return TreeValidator.Validate(Live.Current, Live.Count, _fill);
 
         void Meet(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
@@ -208,7 +208,7 @@ internal sealed class VersionedKeys
         Recent.OnChanging(tombstone.Key, tombstone.Facts.ModifyRevision);
         Row removed = Rows.Table[removedAddress];
         Uncount(removed);
-        Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live bytes are those of the keys that exist (V4)", LiveBytes, Live.Count);
+        Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live byte count matches the existing keys (V4)", LiveBytes, Live.Count);
         if (!KeepsHistory)
         {
             Drop(removed);

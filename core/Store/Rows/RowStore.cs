@@ -48,7 +48,7 @@ internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limi
         get;
         set
         {
-            Invariant.Holds(value >= field, "an address is given once (V5)", value, field);
+            Invariant.Holds(value >= field, "an address is assigned only once (V5)", value, field);
             field = value;
         }
     } = 1;

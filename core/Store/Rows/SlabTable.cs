@@ -114,7 +114,7 @@ internal sealed class SlabTable
     {
         Slab slab = _slabs[IndexOf(address)];
         slot = slab.SlotOf(address);
-        Invariant.Holds(slot >= 0, "a state has the row of every version that it names (V5)");
+        Invariant.Holds(slot >= 0, "a state has the row of every version that it references (V5)");
         return slab;
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class RememberedReplies(int window)
     internal void Acknowledge(ulong below)
     {
         if (below <= AcknowledgedBelow) return;
-        Invariant.Holds(!IsCaptured, "what a capture holds is not changed");
+        Invariant.Holds(!IsCaptured, "captured replies are not modified");
         ulong passed = Math.Min(below - AcknowledgedBelow, (ulong)_ring.Length);
         for (ulong i = 0; i < passed; i++) SlotOf(AcknowledgedBelow + i).Clear();
         AcknowledgedBelow = below;

@@ -132,8 +132,8 @@ internal sealed partial class SessionTable
         for (Session? session = _leastRecent; session is not null; previous = session, session = session.MoreRecent)
         {
             seen++;
-            Invariant.Holds(ReferenceEquals(session.LessRecent, previous), "the list of sessions is linked both ways");
-            Invariant.Holds(_byId.TryGetValue(session.Id, out Session? known) && ReferenceEquals(known, session), "a listed session is known");
+            Invariant.Holds(ReferenceEquals(session.LessRecent, previous), "the session list is consistent in both directions");
+            Invariant.Holds(_byId.TryGetValue(session.Id, out Session? known) && ReferenceEquals(known, session), "every listed session is in the table");
             Invariant.Holds(previous is null || previous.LastUsedIndex < session.LastUsedIndex, "sessions are listed by last use");
         }
 

@@ -36,7 +36,7 @@ internal sealed class TreeCursor
         }
 
         long address = _view.Resolve(_leaf[_position]);
-        Invariant.Holds(address != 0, "a tree that is walked is held (R6)");
+        Invariant.Holds(address != 0, "a tree is held while it is traversed (R6)");
         _position += _direction;
         return address;
     }
@@ -52,9 +52,9 @@ internal sealed class TreeCursor
         }
 
         LeafNode? leaf = _view.Resolve((LeafNode)node);
-        Invariant.Holds(leaf is not null, "a tree that is walked is held (R6)");
+        Invariant.Holds(leaf is not null, "a tree is held while it is traversed (R6)");
         int found = !bound.IsEmpty ? leaf.Find(bound, _view.Rows, _view) : _direction > 0 ? 0 : leaf.Count;
-        Invariant.Holds(found != LeafNode.Overtaken, "a tree that is walked is held (R6)");
+        Invariant.Holds(found != LeafNode.Overtaken, "a tree is held while it is traversed (R6)");
         (_leaf, _position) = (leaf, (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1));
     }
 }

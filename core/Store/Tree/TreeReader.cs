@@ -15,7 +15,7 @@ internal static class TreeReader
     /// <summary>Returns a key's version, or null if the key is absent. The view must be held.</summary>
     internal static Row? Find(TreeView view, ReadOnlySpan<byte> key)
     {
-        Invariant.Holds(TryFind<NoSteps>(view, key, out long address), "a tree that is searched is held (R6)");
+        Invariant.Holds(TryFind<NoSteps>(view, key, out long address), "a tree is held while it is searched (R6)");
         return address == 0 ? null : view.Rows[address];
     }
 

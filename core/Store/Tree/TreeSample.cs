@@ -39,7 +39,7 @@ internal static class TreeSample
         }
 
         LeafNode? leaf = view.Resolve((LeafNode)node);
-        Invariant.Holds(leaf is not null, "a tree that is sampled is held");
+        Invariant.Holds(leaf is not null, "a tree is held while it is sampled");
         return (leaf, among);
     }
 }

@@ -24,7 +24,7 @@ internal static class TreeValidator
         TreeNode node, SlabTable rows, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
         int countMin = depth == 0 ? (node is BranchNode ? 2 : 0) : fill.CountMin;
-        Invariant.Holds(node.Count >= countMin && node.Count <= fill.CountMax, "a node is neither poor nor overfull", node.Count, depth);
+        Invariant.Holds(node.Count >= countMin && node.Count <= fill.CountMax, "a node is neither underfull nor overfull", node.Count, depth);
         if (node is BranchNode branch) return CheckBranch(branch, rows, fill, depth, lowest, limit, ref leafDepth, ref previous);
 
         if (leafDepth < 0) leafDepth = depth;
@@ -33,7 +33,7 @@ internal static class TreeValidator
         {
             Row record = rows[((LeafNode)node)[i]];
             byte[] key = record.KeyBytes.ToArray();
-            Invariant.Holds(previous is null || Compare(previous, key) < 0, "keys ascend");
+            Invariant.Holds(previous is null || Compare(previous, key) < 0, "keys are in ascending order");
             Invariant.Holds(lowest is null || Compare(lowest, key) <= 0, "no key is below its separator");
             Invariant.Holds(limit is null || Compare(key, limit) < 0, "every key is below the next separator");
             Invariant.Holds(record.CreateRevision <= record.ModifyRevision, "a key is created before it is changed");
@@ -47,13 +47,13 @@ internal static class TreeValidator
         BranchNode branch, SlabTable rows, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
         long seen = 0;
-        Invariant.Holds(ReferenceEquals(branch.LowerBound(rows), lowest), "a branch knows the bound that its parent keeps for it");
+        Invariant.Holds(ReferenceEquals(branch.LowerBound(rows), lowest), "a branch's lower bound is the separator in its parent");
         for (int i = 0; i < branch.Count; i++)
         {
             byte[]? childLowest = branch.Separators[i];
             byte[]? childLimit = i + 1 < branch.Count ? branch.Separators[i + 1] : limit;
             Invariant.Holds(
-                childLowest is null || childLimit is null || Compare(childLowest, childLimit) < 0, "separators ascend", i, depth);
+                childLowest is null || childLimit is null || Compare(childLowest, childLimit) < 0, "separators are in ascending order", i, depth);
             seen += Check(branch.Children[i], rows, fill, depth + 1, childLowest, childLimit, ref leafDepth, ref previous);
         }
 

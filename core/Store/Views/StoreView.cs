@@ -50,7 +50,7 @@ internal sealed class StoreView : IDisposable
         get
         {
             PublishedRoot? root = _root;
-            Invariant.Holds(root is not null && (Options & ViewOptions.Revocable) == 0, "a view is read while it is open (K7)");
+            Invariant.Holds(root is not null && (Options & ViewOptions.Revocable) == 0, "a view is read only while it is open (K7)");
             return root;
         }
     }

@@ -75,7 +75,7 @@ internal sealed record FasterCommit
 
     public void Write(Span<byte> target)
     {
-        Invariant.Holds(FixedBytes + Metadata.Length <= DroppedOffset, "a commit fits a sector", FixedBytes + Metadata.Length, DroppedOffset);
+        Invariant.Holds(FixedBytes + Metadata.Length <= DroppedOffset, "a commit fits in a sector", FixedBytes + Metadata.Length, DroppedOffset);
         target.Clear();
         BinaryPrimitives.WriteUInt64LittleEndian(target, Magic);
         BinaryPrimitives.WriteInt64LittleEndian(target[12..], Sequence);

@@ -19,7 +19,7 @@ public sealed partial class FasterKeyValueStore
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         var built = restore as VolumeRestore;
-        Invariant.Holds(built is not null, "a store is restored from what it has begun itself");
+        Invariant.Holds(built is not null, "a store is restored only from the result of its own BeginRestore");
         (ValueVolume replaced, _engine, _volume) = (_volume, built.Engine, built.TakeVolume());
         Publish(appliedIndex);
         _released.Add(replaced);
@@ -35,7 +35,7 @@ public sealed partial class FasterKeyValueStore
 
         public ValueVolume TakeVolume()
         {
-            Invariant.Holds(_volume is not null, "a restore is put in place once");
+            Invariant.Holds(_volume is not null, "a restore is installed only once");
             ValueVolume taken = _volume;
             _volume = null;
             return taken;

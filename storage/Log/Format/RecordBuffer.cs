@@ -28,7 +28,7 @@ internal sealed class RecordBuffer(long keptBytesMax)
     /// <param name="bytes">The total size of the records that will be appended.</param>
     public void Begin(LogAddress start, uint chain, LogAddress syncedThrough, long bytes)
     {
-        Invariant.Holds(bytes <= Array.MaxLength, "one write fits one buffer");
+        Invariant.Holds(bytes <= Array.MaxLength, "one write fits in one buffer");
         long most = bytes <= keptBytesMax ? keptBytesMax : Array.MaxLength;
         if (bytes > _bytes.Length || _bytes.Length > most) _bytes = new byte[Math.Min(most, bytes + (bytes / 4))];
         _start = start;

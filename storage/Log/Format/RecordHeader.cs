@@ -62,7 +62,7 @@ internal readonly record struct RecordHeader(
     /// <returns>The checksum.</returns>
     public uint Write(Span<byte> target, ReadOnlySpan<byte> payload, LogAddress address)
     {
-        Invariant.Holds(payload.Length == PayloadLength, "a record's payload is as long as its header says");
+        Invariant.Holds(payload.Length == PayloadLength, "a record's payload has the length in its header");
         int total = (int)Total;
         BinaryPrimitives.WriteUInt32LittleEndian(target[4..], PreviousChecksum);
         BinaryPrimitives.WriteInt32LittleEndian(target[8..], PayloadLength);

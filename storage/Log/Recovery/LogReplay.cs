@@ -228,7 +228,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 OnLife(new LogIncarnation(record.Index, (RecoveryReason)record.Term), address);
                 break;
             default:
-                Invariant.Broken($"record kind {record.Kind} passed the header's check");
+                Invariant.Broken($"unknown record kind {record.Kind} passed header validation");
                 break;
         }
     }

@@ -139,7 +139,7 @@ public sealed class StoreAuth
         AccessStatus.Full =>
             new($"Users and roles would exceed their total size limit of {AccessFields.StateBytesMax >> 20} MiB. "
                 + "Delete some, or grant permissions on ranges instead of individual keys.", ErrorCodes.TooLarge),
-        _ => throw new InvariantViolationException($"{status} is no refusal"),
+        _ => throw new InvariantViolationException($"{status} is not a rejection"),
     };
 
     private async Call<T> AskAsync<T>(AccessQueryKind question, string name, Func<AccessView, T> resultOf, CancellationToken cancellationToken) =>

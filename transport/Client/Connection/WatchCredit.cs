@@ -65,7 +65,7 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
         public void Return(int weight)
         {
             int left = Interlocked.Add(ref _left, weight);
-            Invariant.Holds(left <= WeightMax, "no watch returns more than it has taken", left, weight);
+            Invariant.Holds(left <= WeightMax, "a watch returns no more credit than it has taken", left, weight);
         }
     }
 }

@@ -29,7 +29,7 @@ internal static class StoreErrors
         StoreStatus.TooManyLeases => new OverloadedException(
             $"The store has reached its limit of {StoreLimits.LeasesMax} leases, and cannot grant more until some expire or are revoked."),
         StoreStatus.UpgradeRequired => UpgradeRequired(),
-        _ => throw new InvariantViolationException($"{status} is no refusal"),
+        _ => throw new InvariantViolationException($"{status} is not a rejection"),
     };
 
     public static StorageFullException QuotaExceeded() =>

@@ -183,7 +183,7 @@ internal sealed partial class ClusterClient : IDisposable
                 case TryStep.Again:
                     break;
                 default:
-                    Invariant.Broken("a try is done, unknown, or followed by another");
+                    Invariant.Broken("an attempt is completed, has an unknown outcome, or is retried");
                     break;
             }
         }

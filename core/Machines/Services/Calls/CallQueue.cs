@@ -157,7 +157,7 @@ internal sealed class CallQueue
     /// <summary>Forgets a call whose outcome is in the log, or that has ended without that outcome.</summary>
     public void OnEnded(TriedCall tried)
     {
-        Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only an outcome that is on its way ends a call (U12)");
+        Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only a call whose outcome is being recorded or offered ends (U12)");
         if (tried.Stage == CallStage.Offered) _rejected.OnTaken(tried);
         else FreePlace(tried);
         Expiring.OnEnded(tried.Call.Id);
@@ -215,7 +215,7 @@ internal sealed class CallQueue
         _running--;
         if (tried.IsRetry) LineOf(tried).OnSlotFreed();
         int repeating = _own.Running + _inherited.Running;
-        Invariant.Holds(LineOf(tried).Running >= 0 && repeating <= _running, "an attempt frees its place once (U12)", repeating, _running);
+        Invariant.Holds(LineOf(tried).Running >= 0 && repeating <= _running, "an attempt releases its slot only once (U12)", repeating, _running);
     }
 
     private void Repeat(TriedCall tried)

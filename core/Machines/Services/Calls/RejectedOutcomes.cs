@@ -62,7 +62,7 @@ internal sealed class RejectedOutcomes(int offersMax)
     public void OnTaken(TriedCall tried)
     {
         (_offers, _bytes) = (_offers - 1, _bytes - BytesOf(tried));
-        Invariant.Holds((_bytes == 0) == (_offers + _waiting.Count == 0), "only outcomes that wait are counted (U12)", _bytes, _offers + _waiting.Count);
+        Invariant.Holds((_bytes == 0) == (_offers + _waiting.Count == 0), "only pending outcomes are counted (U12)", _bytes, _offers + _waiting.Count);
     }
 
     private static long BytesOf(TriedCall tried) => (tried.Outcome?.Body.Length ?? 0) + OverheadBytes;

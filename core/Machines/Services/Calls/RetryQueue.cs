@@ -56,7 +56,7 @@ internal sealed class RetryQueue(int downFailures)
             _dueByChance.Add(first);
         }
 
-        Invariant.Holds(_dueByTime.Count == _dueByChance.Count, "a due call stands in both orders (U12)", _dueByTime.Count, _dueByChance.Count);
+        Invariant.Holds(_dueByTime.Count == _dueByChance.Count, "a due call is in both sorted sets (U12)", _dueByTime.Count, _dueByChance.Count);
         if ((_isTurnOfDueLongest ? _dueByTime : _dueByChance).Min is not { } next) return null;
         Remove(next);
         return next;

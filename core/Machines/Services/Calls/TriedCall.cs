@@ -66,7 +66,7 @@ internal sealed class TriedCall(PendingCall call)
             CallStage.Offered => Stage == CallStage.Refused,
             _ => false,
         };
-        Invariant.Holds(mayFollow, "a call goes through its stages in order, and is not asked again once it has an outcome (U12)", (long)Stage, (long)next);
+        Invariant.Holds(mayFollow, "a call passes through its stages in order, and is not retried once it has an outcome (U12)", (long)Stage, (long)next);
         (Stage, Since) = (next, since);
     }
 }

@@ -22,7 +22,7 @@ public sealed class FrameBuffer
     /// <param name="capacity">The initial capacity in bytes.</param>
     public FrameBuffer(int frameBytesMax = FrameFormat.PeerFrameBytesMax, int capacity = 1024)
     {
-        Invariant.Holds(frameBytesMax >= FrameFormat.MessageOverheadBytesMax, "a frame has room for any message without its payload");
+        Invariant.Holds(frameBytesMax >= FrameFormat.MessageOverheadBytesMax, "a frame has capacity for any message without its payload");
         FrameBytesMax = frameBytesMax;
         _bytes = new byte[Math.Max(capacity, FrameFormat.OverheadBytes)];
     }
@@ -80,7 +80,7 @@ public sealed class FrameBuffer
     /// <summary>Closes the open frame: fills in its length and checksums.</summary>
     internal void End()
     {
-        Invariant.Holds(_openBytes >= FrameFormat.OverheadBytes, "a frame was open");
+        Invariant.Holds(_openBytes >= FrameFormat.OverheadBytes, "only an open frame is ended");
         Span<byte> frame = _bytes.AsSpan(Length, _openBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(frame, (uint)(_openBytes - FrameFormat.HeaderBytes));
         uint headerChecksum = Crc32C.Compute(frame[..FrameFormat.HeaderChecksumOffset]);

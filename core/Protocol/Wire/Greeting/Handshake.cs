@@ -158,7 +158,7 @@ public static class Handshake
 
     private static BodyWriter Begin(Span<byte> destination, byte type)
     {
-        Invariant.Holds(destination.Length >= HelloBytesMax, "a hello is written into a buffer that holds any hello");
+        Invariant.Holds(destination.Length >= HelloBytesMax, "the buffer for a hello is large enough for any hello");
         var writer = new BodyWriter(destination[..HelloBytesMax]);
         writer.Bytes(Magic);
         writer.UInt16(0);
@@ -169,7 +169,7 @@ public static class Handshake
     private static void ClusterId(ref BodyWriter fields, string id)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(id);
-        Invariant.Holds(bytes.Length <= ClusterIdBytesMax, "a cluster id keeps to its longest length");
+        Invariant.Holds(bytes.Length <= ClusterIdBytesMax, "a cluster id does not exceed its maximum length");
         fields.Byte((byte)bytes.Length);
         fields.Bytes(bytes);
     }

@@ -89,7 +89,7 @@ internal static partial class OfflineBackups
                 RestoreRejection.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
                 RestoreRejection.Unusable => new InvalidDataException(refused.Message),
                 RestoreRejection.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
-                _ => (Exception)new InvariantViolationException($"unknown refusal {refused.Cause}"),
+                _ => (Exception)new InvariantViolationException($"unknown rejection cause {refused.Cause}"),
             };
         }
 

@@ -146,7 +146,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             ImpossibleWord.UnstartedRound => $"it acknowledges round {refused.Said}, but this leader has only started round {refused.Known}",
             ImpossibleWord.UnmadeEntry => $"it claims to have received entry {refused.Said} from this leader, whose log ends at entry {refused.Known}",
             ImpossibleWord.StolenAnswer => $"it responded to a request that was sent to node {refused.Known}",
-            _ => throw new InvariantViolationException($"unknown word {refused.Word}"),
+            _ => throw new InvariantViolationException($"unknown kind of rejection {refused.Word}"),
         };
         EngineLog.Refused(_engine, node, refused.From.Value, word, more);
     }

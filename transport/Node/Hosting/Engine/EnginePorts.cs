@@ -20,7 +20,7 @@ internal static class EnginePorts
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);
-        Invariant.Holds(isAddress, "the configuration was checked");
+        Invariant.Holds(isAddress, "the listen address has been validated");
         try
         {
             IPAddress[] addresses = await NameResolver.Default.ResolveAsync(address.Host).WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -8,7 +8,7 @@ internal sealed class LateBound<T>
 {
     private T? _value;
 
-    public T Value => _value ?? throw new InvariantViolationException($"broken: the {typeof(T).Name} is called before it is made");
+    public T Value => _value ?? throw new InvariantViolationException($"broken: the {typeof(T).Name} is used before it is created");
 
     public T Set(T value) => _value = value;
 }

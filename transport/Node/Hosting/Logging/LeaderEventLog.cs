@@ -79,7 +79,7 @@ internal sealed partial class LeaderEventLog(NodeId self, ILoggerFactory loggers
         LeaderTrouble.StateDamaged => "a value in its pages is corrupted or unreadable. It requests such values from the other members. Check the disk",
         LeaderTrouble.DiskFull => "its disk is full, and other nodes have free space. Free up space in its data directory",
         LeaderTrouble.NoCommit => "the followers respond to its heartbeats but do not acknowledge its entries. It leaves the next election to them",
-        _ => throw new InvariantViolationException($"unknown trouble {trouble}"),
+        _ => throw new InvariantViolationException($"unknown problem {trouble}"),
     };
 
     [LoggerMessage(212, LogLevel.Warning, "[Node {Node}] {Reason}")]

@@ -19,7 +19,7 @@ internal sealed class ClusterView(NodeContext context, ClusterBoard board, Statu
 
     public bool IsLeader => Leader?.NodeId == NodeId;
 
-    /// <inheritdoc cref="EmbeddedEngine.Standing"/>
+    /// <inheritdoc cref="EmbeddedEngine.MembershipState"/>
     public string Standing => StatusReport.NameOf(service.Loop.Counters.Standing);
 
     public bool HasStopped => stop.Completion.IsCompleted;

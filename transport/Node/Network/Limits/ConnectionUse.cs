@@ -57,6 +57,6 @@ internal sealed class ConnectionUse
     {
         OnUsed();
         int left = Interlocked.Decrement(ref _openRequests);
-        Invariant.Holds(left >= 0, "only a request that has begun ends");
+        Invariant.Holds(left >= 0, "only a request that has begun can end");
     }
 }

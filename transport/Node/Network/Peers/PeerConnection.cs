@@ -117,7 +117,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
                     _isHeldUp = false;
                     break;
                 default:
-                    Invariant.Broken("a post has one of three results");
+                    Invariant.Broken("posting to the loop has one of three results");
                     return false;
             }
         }

@@ -60,7 +60,7 @@ internal sealed class RequestMethod
         lock (Known)
         {
             if (Known.TryGetValue((face, name), out RequestMethod? known)) return known;
-            Invariant.Holds(Known.Count < CountMax, "the faces have a bounded number of methods");
+            Invariant.Holds(Known.Count < CountMax, "the front ends have a bounded number of methods");
             return Known[(face, name)] = new RequestMethod(face, name, kind, grpcType, Known.Count);
         }
     }

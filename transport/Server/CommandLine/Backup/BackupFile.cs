@@ -85,7 +85,7 @@ internal sealed class BackupFile : IDisposable
 
     private FileStream Open()
     {
-        Invariant.Holds(_file is not null, "a backup is written until it is complete");
+        Invariant.Holds(_file is not null, "a backup file is used only while it is open");
         return _file;
     }
 

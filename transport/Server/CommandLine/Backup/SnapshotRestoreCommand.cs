@@ -112,7 +112,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
                 RestoreRejection.Damaged or RestoreRejection.Unusable => terminal.Fail(
                     ExitCode.No, $"{refused.File} is corrupted or unusable, so nothing was restored: {refused.Message}. "
                         + "Run 'dengine snapshot inspect' for details"),
-                _ => throw new InvariantViolationException($"unknown refusal {refused.Cause}"),
+                _ => throw new InvariantViolationException($"unknown rejection cause {refused.Cause}"),
             };
         }
         catch (CommandFailedException refused)

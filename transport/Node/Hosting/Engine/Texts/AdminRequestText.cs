@@ -56,7 +56,7 @@ internal static class AdminRequestText
                 + "the request to a member with data.",
             OrderStatus.Unauthenticated or OrderStatus.Denied =>
                 "The leader rejected the request, because the caller's credentials are no longer valid, or the caller no longer has the root role.",
-            _ => throw new InvariantViolationException($"{answer.Status} is no reason"),
+            _ => throw new InvariantViolationException($"{answer.Status} is not a failure status"),
         };
     }
 

@@ -33,7 +33,7 @@ internal static class ReplacementText
             + "configuration, start it, and retry.",
         ReplacementReason.WouldStop =>
             $"Too few of the other voters are up: removing the old member {node} would leave the cluster without a quorum. Start them first, then retry.",
-        _ => throw new InvariantViolationException($"{refused.Reason} is no refusal"),
+        _ => throw new InvariantViolationException($"{refused.Reason} is not a reason for a rejection"),
     };
 
     /// <summary>Describes what the replacement is waiting for.</summary>
@@ -46,13 +46,13 @@ internal static class ReplacementText
         ReplacementReason.WouldStop => "too few of the other voters are up",
         ReplacementReason.None or ReplacementReason.NotLeader => "the request ended before the replacement was complete",
         ReplacementReason.WrongDirectory => "it is running on a data directory that must be emptied first",
-        _ => throw new InvariantViolationException($"{reason} is nothing to wait for"),
+        _ => throw new InvariantViolationException($"{reason} is not a reason to wait"),
     };
 
     private static string NameOf(DirectoryStanding standing) => standing switch
     {
         DirectoryStanding.OlderImage => "an older image of a member's data directory, or a copy of it",
         DirectoryStanding.Abandoned => "a data directory with entries that the cluster discarded when a data loss was accepted",
-        _ => throw new InvariantViolationException($"{standing} is no reason to refuse a directory"),
+        _ => throw new InvariantViolationException($"{standing} is not a reason to reject a directory"),
     };
 }
