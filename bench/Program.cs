@@ -72,38 +72,38 @@ switch (args)
         return MicroCommand.Run(arguments);
     default:
         Console.Error.WriteLine("""
-            budget [FILE]                 bytes allocated per operation against bench/allocation-budget.json; fails when over
+            budget [FILE]                 bytes allocated per operation, compared with bench/allocation-budget.json; fails if over budget
             cluster EXECUTABLE [SECONDS]  load on three servers of that executable, and on three embedded engines; 5 s per scenario
-            stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
+            stalled EXECUTABLE [SECONDS]  only the cluster scenario with a suspended follower: write rate with and without it, and its catch-up time
             etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--history new|full] [--cases A,B] [--etcd PATH|none]
                  [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]... [--set FIELD=VALUE]... [--data DIRECTORY]
-                                          three nodes beside three of etcd and of other builds, by turns; writes ratios.json, results.json and index.html
+                                          three nodes compared with etcd and other builds, in alternating turns; writes ratios.json, results.json and index.html
             distance EXECUTABLE DIRECTORY [--etcd PATH] [--rounds N] [--cases WORDS]
-                                          three nodes 10 ms apart beside three of etcd, and a client 70 ms away, by turns
+                                          three nodes 10 ms apart and a client 70 ms away, compared with etcd in alternating turns
             large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
                   [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]...
-                                          single nodes are filled, overwritten, killed and verified by turns: memory, bytes written, disk, start and put rates
+                                          single nodes are filled, overwritten, killed and verified in turns: memory, bytes written, disk, startup time and put rates
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
                                           three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
             library DIRECTORY [--release DIRECTORY] [--cases A,B] [--systems A,B] [--rounds N] [--window SECONDS] [--warm-up SECONDS]
                     [--live-mb N] [--heap-mib N] [--data DIRECTORY]
                                           a custom state machine in three processes, compared with a release and with dotNext: rate, latency and CPU
-            flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
+            flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if a node's memory or disk usage grows
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files
-            calls                         a service's calls to the outside world: their rate, and 100,000 of them at rest
-            services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
+            calls                         a service's external calls: their rate, and idle CPU usage with 100,000 of them waiting
+            services [RELEASE_DIRECTORY]  service commands compared with puts, 100,000 timers pending and due together, and a JsonStateMachine compared with the release's
             sqlite EXAMPLE RELEASED_EXAMPLE MEGABYTES
                                           examples/sqlite compared with a release's, in heaps of 512 MiB: bytes written, restart, insert rate, CPU and catch-up
             archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]
-                                          a restore of 24 hours of one put a second from a distant S3, beside 0.4.0's of 1 hour; listings after 7 days
+                                          a restore of 24 hours of one put per second from a distant S3, compared with 1 hour on 0.4.0; listings after 7 days
             tenants EXECUTABLE [CONNECTIONS]
-                                          a quiet tenant beside a flood of requests, leases and 2,000 connections; fails if quotas leave its p99 above 3 times
-            replay DIRECTORY              entries that a restore from that archive replays in a second
-            state                         what a key costs the two key-value stores, in bytes of memory and in time
-            strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio
-            sync                          one entry and a sync in both logs by turns: medians and their ratio
-            micro [OPTIONS]               the benchmarks of single pieces; options are BenchmarkDotNet's (--filter '*Codec*')
+                                          a quiet tenant during a flood of requests, leases and 2,000 connections; fails if its p99 more than triples despite quotas
+            replay DIRECTORY              entries that a restore from that archive replays per second
+            state                         memory and time per key in the two key-value stores
+            strategies                    puts with DiskFirst and each MemFirst flush policy, in alternating turns: medians and their ratio
+            sync                          one entry and a sync in both logs, in alternating turns: medians and their ratio
+            micro [OPTIONS]               benchmarks of single components; options are BenchmarkDotNet's (--filter '*Codec*')
             """);
         return 2;
 }

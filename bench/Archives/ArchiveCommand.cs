@@ -67,7 +67,7 @@ internal sealed record ArchiveCommand(string Program)
             (int listings, int downloads) = server.TakeCounts();
             return said.Contains($" {Math.Min(FastLeader.Keys, Math.Ceiling(span.TotalSeconds))} keys", StringComparison.Ordinal)
                 ? new Restore(span, server.Files.Count, server.Files.Bytes, listings + downloads, seconds)
-                : throw new IOException($"{program} has not restored the keys. {said}");
+                : throw new IOException($"{program} did not restore the keys. {said}");
         }
         finally
         {
@@ -94,7 +94,7 @@ internal sealed record ArchiveCommand(string Program)
         {
             Restore measured = await RestoreAsync(Release, FeatureLevel.Fourth, ReleaseSpan < Span ? ReleaseSpan : Span, cancellationToken);
             reference = measured.Seconds;
-            rows.Add(measured.ToRow("0.4.0, its own form", reference: null));
+            rows.Add(measured.ToRow("0.4.0, its own format", reference: null));
             if (measured.Span < Span)
             {
                 // The release downloads files one at a time, so its time, beyond that for an archive without writes, is proportional to the number of files.
@@ -104,9 +104,9 @@ internal sealed record ArchiveCommand(string Program)
             }
         }
 
-        rows.Add((await RestoreAsync(Program, FeatureLevel.Fourth, Span, cancellationToken)).ToRow("today's, the form of 0.4.0", reference));
-        rows.Add((await RestoreAsync(Program, FeatureLevel.Newest, Span, cancellationToken)).ToRow("today's, its own form", reference));
-        MarkdownTable.Write(["restore by", "hours", "files", "KiB", "calls", "seconds", "over 0.4.0's"], rows, textColumns: 1);
+        rows.Add((await RestoreAsync(Program, FeatureLevel.Fourth, Span, cancellationToken)).ToRow("current build, the format of 0.4.0", reference));
+        rows.Add((await RestoreAsync(Program, FeatureLevel.Newest, Span, cancellationToken)).ToRow("current build, its own format", reference));
+        MarkdownTable.Write(["restored by", "hours", "files", "KiB", "calls", "seconds", "over 0.4.0's"], rows, textColumns: 1);
         Console.WriteLine();
     }
 

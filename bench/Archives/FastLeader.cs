@@ -48,7 +48,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
         var ports = new NodePorts(this, this, this, this, this) { Archive = this, DateMsAt = static now => (Start + now).ToUnixTimeMilliseconds() };
         _node = new Node(start, ports, DeterministicRandom.For(seed: 1, concern: 1), _now);
         Rest();
-        Invariant.Holds(_node.Archive!.RestorableIndex > 0, "a lone node leads, and takes a first backup");
+        Invariant.Holds(_node.Archive!.RestorableIndex > 0, "a single node becomes the leader and takes a first backup");
     }
 
     /// <summary>Writes one put per second for the given simulated time, and returns when the last put is in the archive.</summary>
@@ -74,7 +74,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
 
     public void Submit(ArchiveJob job) => _jobs.Enqueue(job);
 
-    public void Abandon(ArchiveJob.Full job) => Invariant.Broken("there is room");
+    public void Abandon(ArchiveJob.Full job) => Invariant.Broken("there is enough free space");
 
     public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Invariant.Broken("only operations are submitted");
 

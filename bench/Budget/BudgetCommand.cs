@@ -22,9 +22,9 @@ internal static class BudgetCommand
             if (over) failures.Add($"{workload.Name} allocates {Text(measured)} bytes per run, {Text(measured - budget)} over its budget of {Text(budget)}");
         }
 
-        foreach (string name in budgets.Keys.Order(StringComparer.Ordinal)) failures.Add($"{name} has a budget and is no workload");
+        foreach (string name in budgets.Keys.Order(StringComparer.Ordinal)) failures.Add($"{name} has a budget, but is not a workload");
         foreach (string failure in failures) Console.Error.WriteLine(failure);
-        Console.WriteLine(failures.Count == 0 ? "every workload keeps to its budget" : $"{failures.Count} over budget or not matched");
+        Console.WriteLine(failures.Count == 0 ? "every workload is within its budget" : $"{failures.Count} over budget or not matched");
         return failures.Count == 0 ? 0 : 1;
     }
 

@@ -16,7 +16,7 @@ internal static class BudgetFile
             if (File.Exists(path)) return path;
         }
 
-        throw new FileNotFoundException($"{Name} is not above {AppContext.BaseDirectory}: run it from a clone, or name the file.");
+        throw new FileNotFoundException($"{Name} is not in any parent directory of {AppContext.BaseDirectory}. Run the command from a clone, or specify the file.");
     }
 
     public static Dictionary<string, double> Read(string path) =>

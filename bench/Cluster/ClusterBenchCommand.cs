@@ -88,7 +88,7 @@ internal sealed class ClusterBenchCommand(TimeSpan duration)
         var target = new KeyValueTarget(cluster.Clients);
         var generator = new LoadGenerator(WarmUp, duration, static () => [Environment.CpuUsage.TotalTime]);
         Console.WriteLine();
-        Console.WriteLine("Three engines embedded in the one process that makes the load, so its processor time is that of all four.");
+        Console.WriteLine("Three engines are embedded in the process that generates the load, so its CPU time covers the engines and the load generator.");
         ResultTable.WriteHeader("one process");
         await RunAllAsync(generator, "embedded", target.Put, target.Get, cancellationToken);
     }

@@ -29,7 +29,7 @@ internal static class FlatCommand
         var scenario = new ClusterScenario("put", Writers, callers.Put, LoadCallers.Keys.Bytes.Length);
         var generator = new LoadGenerator(TimeSpan.Zero, duration / (3 * third), static () => []);
         Console.WriteLine($"Three servers, {Writers:N0} writers, {scenario.KeyCount:N0} keys, values of {LoadCallers.Keys.Value.Length} bytes. The first node led at the start.");
-        Console.WriteLine("For each node: resident MB (mean/most), MB on disk (mean/most), entries applied a second.");
+        Console.WriteLine("For each node: resident MB (mean/max), MB on disk (mean/max), entries applied per second.");
 
         List<Usage[]> intervals = [];
         long failed = 0;
@@ -64,19 +64,19 @@ internal static class FlatCommand
         {
             NodeView? view = await NodeView.AskAsync(http, server.Endpoint, cancellationToken);
             server.ThrowIfEnded();
-            return view?.AppliedIndex ?? throw new IOException($"The node at {server.Endpoint} does not answer.");
+            return view?.AppliedIndex ?? throw new IOException($"The node at {server.Endpoint} does not respond.");
         }
     }
 
     private static bool Compare(List<Usage[]> second, List<Usage[]> last)
     {
-        Console.WriteLine("The last third over the second:");
+        Console.WriteLine("The last third of the run relative to the second third:");
         bool isFlat = true;
         for (int node = 0; node < second[0].Length; node++)
         {
             Usage before = Usage.Over([.. second.Select(nodes => nodes[node])]), after = Usage.Over([.. last.Select(nodes => nodes[node])]);
             (double memory, double disk) = (after.MemoryMb / before.MemoryMb, after.DiskMb / before.DiskMb);
-            Console.WriteLine($"  memory {memory:0.00} (most: {after.MemoryMbMax / before.MemoryMbMax:0.00}), disk {disk:0.00} (most: {after.DiskMbMax / before.DiskMbMax:0.00}), "
+            Console.WriteLine($"  memory {memory:0.00} (max: {after.MemoryMbMax / before.MemoryMbMax:0.00}), disk {disk:0.00} (max: {after.DiskMbMax / before.DiskMbMax:0.00}), "
                 + $"rate {after.PerSecond / before.PerSecond:0.00}");
             isFlat &= memory <= GrowthMax && disk <= GrowthMax;
         }

@@ -23,7 +23,7 @@ internal static class FreePorts
             if (IsFree(port)) ports.Add(port);
         }
 
-        return ports.Count == count ? [.. ports] : throw new IOException($"Fewer than {count} of {Count} ports from {First} on are free.");
+        return ports.Count == count ? [.. ports] : throw new IOException($"Fewer than {count} of the {Count} ports starting at {First} are free.");
     }
 
     private static bool IsFree(int port)

@@ -26,7 +26,7 @@ internal static class Linux
     /// </summary>
     public static TimeSpan ProcessorTime(int processId) => clock_getcpuclockid(processId, out int clock) == 0 && clock_gettime(clock, out TimeSpec time) == 0
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
-        : throw new IOException($"Process {processId} has ended while it was measured.");
+        : throw new IOException($"Process {processId} exited while it was being measured.");
 
     /// <summary>Returns the processor time of the threads whose names start with the given prefix.</summary>
     public static TimeSpan ThreadTime(int processId, string name)

@@ -23,11 +23,11 @@ internal static class ProfileCommand
             while (!recording.IsCompleted)
             {
                 LoadResult load = await generator.RunAsync(scenario, CancellationToken.None);
-                Console.WriteLine($"{load.PerSecond:N0} writes a second, {load.Failed} failed");
+                Console.WriteLine($"{load.PerSecond:N0} writes per second, {load.Failed} failed");
             }
 
             await recording;
-            Console.WriteLine($"Open {Path.GetFullPath(directory)}/*.speedscope.json with speedscope; bench/Cluster/README.md reads one.");
+            Console.WriteLine($"Open {Path.GetFullPath(directory)}/*.speedscope.json with speedscope; bench/Cluster/README.md explains how to read a profile.");
             return 0;
         }
         finally
@@ -48,6 +48,6 @@ internal static class ProfileCommand
         string said = await trace.StandardOutput.ReadToEndAsync(CancellationToken.None);
         await trace.WaitForExitAsync(CancellationToken.None);
         cancellationToken.ThrowIfCancellationRequested();
-        if (trace.ExitCode != 0) throw new IOException($"dotnet-trace ended with code {trace.ExitCode}: {said}");
+        if (trace.ExitCode != 0) throw new IOException($"dotnet-trace exited with code {trace.ExitCode}: {said}");
     }
 }

@@ -106,7 +106,7 @@ internal sealed class ServerProcess : IDisposable
 
         // Wait for the last output lines, which explain the exit and may still be in the pipe.
         _process.WaitForExit();
-        lock (_output) throw new IOException($"The process of {Endpoint} ({_process.StartInfo.FileName}) ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
+        lock (_output) throw new IOException($"The process of {Endpoint} ({_process.StartInfo.FileName}) exited with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
     }
 
     /// <summary>Kills the process. Its data is discarded, so it does not need a graceful shutdown.</summary>
@@ -123,7 +123,7 @@ internal sealed class ServerProcess : IDisposable
     private long Memory(string name)
     {
         ThrowIfEnded();
-        return Linux.ProcessFigure(Id, "status", name) * 1024 ?? throw new IOException($"The process of {Endpoint} has ended while it was measured.");
+        return Linux.ProcessFigure(Id, "status", name) * 1024 ?? throw new IOException($"The process of {Endpoint} exited while it was being measured.");
     }
 
     private void Signal(string name, int number)

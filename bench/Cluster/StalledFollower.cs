@@ -17,7 +17,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
     public async Task RunAsync(string executable, CancellationToken cancellationToken)
     {
         Console.WriteLine();
-        Console.WriteLine("A follower that stands still. Writers are connected to the leader and to the other follower.");
+        Console.WriteLine("One follower is suspended. Writers are connected to the leader and to the other follower.");
         using ServerCluster cluster = await ServerCluster.StartAsync(executable, cancellationToken);
         var clients = new List<DEngineClient>();
         try
@@ -28,7 +28,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
 
             // Warm up first, so that all three nodes run compiled code in every measurement.
             await generator.RunAsync(new ClusterScenario("warm-up", Writers, target.Put), cancellationToken);
-            ResultTable.WriteHeader("leader", "follower", "stopped one");
+            ResultTable.WriteHeader("leader", "follower", "stopped node");
             double before = await MeasureAsync(generator, "all up", target, cancellationToken);
             cluster.LastFollower.Pause();
             double stopped = await MeasureAsync(generator, "one follower stopped", target, cancellationToken);
@@ -62,7 +62,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         long applied = first;
         while (applied < committed)
         {
-            if (Stopwatch.GetElapsedTime(begun) > CatchUpPatience) throw new IOException($"The follower is at {applied} of {committed} entries after a minute.");
+            if (Stopwatch.GetElapsedTime(begun) > CatchUpPatience) throw new IOException($"The follower has applied {applied} of {committed} entries after a minute.");
             await Task.Delay(10, cancellationToken);
             applied = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellationToken);
         }

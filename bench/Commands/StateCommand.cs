@@ -69,7 +69,7 @@ internal static class StateCommand
         }
 
         double reads = Reads / Stopwatch.GetElapsedTime(started).TotalSeconds;
-        Invariant.Holds(found == Reads, "every key is there", found, Reads);
+        Invariant.Holds(found == Reads, "every key is found", found, Reads);
         string line = string.Create(
             CultureInfo.InvariantCulture,
             $"{name}: {(after - before) / (double)keys:0.0} bytes of memory per key, {puts:N0} puts/s, {reads:N0} reads/s, one thread");

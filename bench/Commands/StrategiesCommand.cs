@@ -14,7 +14,7 @@ internal static class StrategiesCommand
 
     public static async Task<int> ExecuteAsync(int rounds)
     {
-        Console.WriteLine("| writers | put is answered when | median | per second | throughput / DiskFirst |");
+        Console.WriteLine("| writers | put is acknowledged when | median | per second | throughput / DiskFirst |");
         Console.WriteLine("|---:|---|---:|---:|---:|");
         foreach (int writers in (int[])[1, 100])
         {
@@ -57,9 +57,9 @@ internal static class StrategiesCommand
     private static string Describe(KeptWhen kept) => kept switch
     {
         KeptWhen.Synced => "synced (DiskFirst)",
-        KeptWhen.FlushedAtOnce => "written; synced at once behind it (MemFirst, Immediate)",
-        KeptWhen.FlushedBy100 => "written; synced behind 100 or 20 ms (MemFirst, Batch)",
-        KeptWhen.FlushedBy1000 => "written; synced behind 1,000 or 100 ms (MemFirst, Batch)",
+        KeptWhen.FlushedAtOnce => "written; synced immediately afterward (MemFirst, Immediate)",
+        KeptWhen.FlushedBy100 => "written; synced after 100 entries or 20 ms (MemFirst, Batch)",
+        KeptWhen.FlushedBy1000 => "written; synced after 1,000 entries or 100 ms (MemFirst, Batch)",
         _ => $"{kept}",
     };
 

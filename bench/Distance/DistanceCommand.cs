@@ -22,12 +22,12 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         DirectoryInfo data;
         try
         {
-            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench beside etcd runs on Linux only: it reads /proc.");
-            if (!File.Exists(executable)) throw new ArgumentException($"There is no server at {executable}. `make build` makes dist/dengine.");
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The comparison with etcd runs only on Linux, because it reads /proc.");
+            if (!File.Exists(executable)) throw new ArgumentException($"There is no server at {executable}. Run `make build` to create dist/dengine.");
             command = Parse(arguments);
             string version = EtcdProduct.VersionOf(command.Etcd, "make bench-distance DISTANCE");
             data = Directory.CreateDirectory(Path.Combine(directory, $"data-{Guid.NewGuid():N}"));
-            Console.WriteLine($"Beside etcd {version}. The nodes are {DistantCluster.PeersMs} ms apart, and afar is {DistantCluster.AfarMs} ms from the leader.");
+            Console.WriteLine($"Compared with etcd {version}. The nodes are {DistantCluster.PeersMs} ms apart, and a client \"from afar\" is {DistantCluster.AfarMs} ms from the leader.");
         }
         catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
         {
@@ -42,7 +42,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         }
         catch (Exception error) when (error is IOException or TimeoutException or Win32Exception or RpcException)
         {
-            Console.Error.WriteLine($"The run has failed. {error.Message}");
+            Console.Error.WriteLine($"The run failed. {error.Message}");
             return 1;
         }
         finally
@@ -90,7 +90,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
             rows.Add([line.Name, line.LimitMs is { } limit ? $"{limit} ms" : "", Value(0), Value(1), OverEtcd(1), Value(2), OverEtcd(2)]);
         }
 
-        MarkdownTable.Write(["case", "limit", "etcd", "by gRPC", "over etcd", "native", "over etcd"], rows, textColumns: 1);
+        MarkdownTable.Write(["case", "limit", "etcd", "by gRPC", "relative to etcd", "native", "relative to etcd"], rows, textColumns: 1);
     }
 
     /// <returns>For each round, the turn of each side.</returns>
@@ -108,7 +108,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
                 foreach (int side in Turns.Shuffled(Enumerable.Range(0, sides.Length)))
                 {
                     LoadOutcome turn = rounds[^1][side] = await loads[side].RunAsync(line.Requests).WaitAsync(cancellationToken);
-                    if (turn.Failed > 0) throw new IOException($"A request has failed in \"{line.Name}\". {turn.Error}");
+                    if (turn.Failed > 0) throw new IOException($"A request failed in \"{line.Name}\". {turn.Error}");
 
                     // No cluster is suspended between turns, so the work that a turn leaves behind must finish before the next turn.
                     if (line.Callers > 1) await sides[side].Cluster.SettleAsync(cancellationToken);

@@ -24,7 +24,7 @@ internal sealed class GrpcConnection : IStoreConnection
     public async Task GetAsync(byte[] key, int valueBytes)
     {
         RangeResponse response = await _store.RangeAsync(new RangeRequest { Key = Wrap(key) });
-        if (response.Records is not [var record] || record.Value.Length != valueBytes) throw new InvalidDataException("A get lacks its value.");
+        if (response.Records is not [var record] || record.Value.Length != valueBytes) throw new InvalidDataException("A get returned no value.");
     }
 
     public async Task WatchAsync(byte[] key, long fromRevision, int events)
@@ -35,12 +35,12 @@ internal sealed class GrpcConnection : IStoreConnection
         // The cancellation of the previous watch is not awaited, so its response may arrive first.
         WatchResponse created = await NextAsync();
         while (!created.Created) created = await NextAsync();
-        if (created.Canceled) throw new InvalidDataException($"A watch is refused: {created.CancelReason}");
+        if (created.Canceled) throw new InvalidDataException($"A watch was rejected: {created.CancelReason}");
         while (events > 0) events -= (await NextAsync()).Events.Count;
         await call.RequestStream.WriteAsync(new WatchRequest { Cancel = new() { Id = created.Id } });
 
         async Task<WatchResponse> NextAsync() =>
-            await call.ResponseStream.MoveNext() ? call.ResponseStream.Current : throw new InvalidDataException("A stream of watches has ended.");
+            await call.ResponseStream.MoveNext() ? call.ResponseStream.Current : throw new InvalidDataException("A watch stream ended unexpectedly.");
     }
 
     public ValueTask DisposeAsync()

@@ -11,7 +11,7 @@ internal sealed class NativeLoadConnection(string endpoint) : IStoreConnection
 
     public async Task GetAsync(byte[] key, int valueBytes)
     {
-        if ((await _client.GetAsync(key, ReadConsistency.Linearizable))?.Value.Length != valueBytes) throw new InvalidDataException("A get lacks its value.");
+        if ((await _client.GetAsync(key, ReadConsistency.Linearizable))?.Value.Length != valueBytes) throw new InvalidDataException("A get returned no value.");
     }
 
     public async Task WatchAsync(byte[] key, long fromRevision, int events)
@@ -21,7 +21,7 @@ internal sealed class NativeLoadConnection(string endpoint) : IStoreConnection
             if ((events -= batch.Events.Count) <= 0) return;
         }
 
-        throw new InvalidDataException("A watch has ended without a reason.");
+        throw new InvalidDataException("A watch ended without a reason.");
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();

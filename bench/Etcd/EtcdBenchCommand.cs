@@ -19,7 +19,7 @@ internal static class EtcdBenchCommand
         DirectoryInfo data;
         try
         {
-            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench beside etcd runs on Linux only: it reads /proc.");
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The comparison with etcd runs only on Linux, because it reads /proc.");
             options = EtcdOptions.Parse(executable, directory, arguments);
             Directory.CreateDirectory(options.Output);
             machine = MachineInfo.Read(EtcdProduct.VersionOf(options.Etcd, "make bench-etcd ETCD_BENCH"), Directory.CreateDirectory(options.Data).FullName);
@@ -45,7 +45,7 @@ internal static class EtcdBenchCommand
         {
             // Ctrl+C may end a node before its signal is handled here.
             await Task.Delay(100, cancellationToken);
-            Console.Error.WriteLine($"The run has failed, and no results were written. {error.Message}");
+            Console.Error.WriteLine($"The run failed, and no results were written. {error.Message}");
             return 1;
         }
         finally
@@ -58,7 +58,7 @@ internal static class EtcdBenchCommand
         File.WriteAllText(page, BenchReportPage.Render(results));
         File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
         TerminalReport.WriteRatios(results);
-        Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
+        Console.WriteLine($"The plots are in {page}, next to ratios.json and results.json.");
         return results.Failed == 0 && !results.BesideRelease.Any(line => line.Comparison.IsWorse is true) ? 0 : 1;
     }
 }

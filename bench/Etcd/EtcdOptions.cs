@@ -66,8 +66,8 @@ internal sealed record EtcdOptions(Contenders Builds, string Output, string Data
 
         options = options with { Builds = options.Builds.WithAll(settings) };
         if (options.Etcd is null) options = options with { Cases = options.Cases.Where(name => !Catalog.IsEtcds(name)).ToHashSet() };
-        if (options.Cases.Count == 0) throw new ArgumentException("The chosen cases need etcd, and --etcd none leaves it out.");
-        return File.Exists(executable) ? options : throw new ArgumentException($"There is no server at {executable}. `make build` makes dist/dengine.");
+        if (options.Cases.Count == 0) throw new ArgumentException("The selected cases need etcd, but --etcd none excludes it.");
+        return File.Exists(executable) ? options : throw new ArgumentException($"There is no server at {executable}. Run `make build` to create dist/dengine.");
     }
 
     /// <exception cref="ArgumentException">The text is not a number in that range.</exception>

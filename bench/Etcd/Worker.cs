@@ -58,7 +58,7 @@ internal static class Worker
         catch (TimeoutException)
         {
             throw new TimeoutException(
-                $"The process of {worker.Endpoint} has not answered in {Patience.TotalSeconds:0} s ({order.Load?.Case.Name ?? "no load"}).");
+                $"The process of {worker.Endpoint} did not respond in {Patience.TotalSeconds:0} s ({order.Load?.Case.Name ?? "no load"}).");
         }
     }
 

@@ -45,9 +45,9 @@ internal sealed class ClusterRun : IDisposable
         StepTable.WriteHeader();
         if (await Failures.OfAsync(run._group, () => run.RunStepsAsync(cancellationToken), cancellationToken) is { } failure) run.Fail(failure);
         Console.WriteLine();
-        Console.WriteLine($"{run._ledger.Puts:N0} puts were acknowledged, and {run._client.Retries:N0} answers \"overloaded\" were retried.");
+        Console.WriteLine($"{run._ledger.Puts:N0} puts were acknowledged, and {run._client.Retries:N0} \"overloaded\" responses were retried.");
         if (run._hasSeenNoTransfer)
-            Console.WriteLine("WARNING: the emptied node logged no received snapshot. It got the whole log, or this bench cannot see transfers.");
+            Console.WriteLine("WARNING: the emptied node logged no received snapshot. It got the whole log, or this benchmark cannot see transfers.");
         return run._failures;
     }
 
@@ -105,7 +105,7 @@ internal sealed class ClusterRun : IDisposable
     private async Task<WrittenKeys> OperateAsync(CancellationToken cancellationToken)
     {
         await StepAsync("steady writes", stop => Task.Delay(Undisturbed, stop), cancellationToken);
-        await StepAsync($"node {Away + 1} is killed and stays away", KillAsync, cancellationToken);
+        await StepAsync($"node {Away + 1} is killed and stays down", KillAsync, cancellationToken);
         await StepAsync($"node {Away + 1} starts and catches up", ReturnAsync, cancellationToken);
         await StepAsync($"node {Replaced + 1} is emptied and replaced", ReplaceAsync, cancellationToken);
         return await _ledger.AroundAsync(
@@ -123,7 +123,7 @@ internal sealed class ClusterRun : IDisposable
         int transfers = _cluster.TransfersTo(Away);
         await _cluster.StartAsync(cancellationToken);
         await _cluster.CatchUpAsync(Away, cancellationToken);
-        if (_cluster.TransfersTo(Away) > transfers) Fail("The node has received a snapshot, and not only the log.");
+        if (_cluster.TransfersTo(Away) > transfers) Fail("The node received a snapshot instead of catching up from the log.");
     }
 
     private async Task ReplaceAsync(CancellationToken cancellationToken)
@@ -165,7 +165,7 @@ internal sealed class ClusterRun : IDisposable
         _group.ThrowIfEnded();
         NodeView view = await _cluster.ViewAsync(Leader, cancellationToken);
         if (view.Term != _term) Fail($"There was an election: the term went from {_term} to {view.Term}.");
-        else if (!view.Leads) Fail($"Node {Leader + 1} does not lead.");
+        else if (!view.Leads) Fail($"Node {Leader + 1} is not the leader.");
         _term = view.Term;
     });
 

@@ -10,17 +10,17 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
     [
         ("data served and verified, MB", NodeFigure.ServedMb),
         ("peak anonymous memory while writing, MB", NodeFigure.WritingMemoryMb),
-        ("peak anonymous memory in start and verification, MB", NodeFigure.RestartedMemoryMb),
-        ("bytes written for a byte put (write_bytes)", NodeFigure.WrittenPerBytePut),
-        ("bytes passed to write calls for a byte put (wchar)", NodeFigure.PassedPerBytePut),
-        ("most disk in use, over live data", NodeFigure.DiskOverLiveData),
-        ("start after `kill -9` until the first read, ms", NodeFigure.StartMs),
-        ("puts a second while filling", NodeFigure.FillPutsPerSecond),
-        ("puts a second while overwriting and compacting", NodeFigure.OverwritePutsPerSecond),
-        ("the node's CPU for such a put, µs", NodeFigure.OverwriteCpuUs),
-        ("answers \"overloaded\" that were retried", NodeFigure.Retries),
-        ("memory for each key while running, bytes", NodeFigure.RunningBytesPerKey),
-        ("memory for each key after a start, bytes", NodeFigure.RestartedBytesPerKey),
+        ("peak anonymous memory during startup and verification, MB", NodeFigure.RestartedMemoryMb),
+        ("bytes written per byte put (write_bytes)", NodeFigure.WrittenPerBytePut),
+        ("bytes passed to write calls per byte put (wchar)", NodeFigure.PassedPerBytePut),
+        ("peak disk usage, relative to live data", NodeFigure.DiskOverLiveData),
+        ("time from restart after `kill -9` to the first read, ms", NodeFigure.StartMs),
+        ("puts per second while filling", NodeFigure.FillPutsPerSecond),
+        ("puts per second while overwriting and compacting", NodeFigure.OverwritePutsPerSecond),
+        ("CPU time per put while overwriting and compacting, µs", NodeFigure.OverwriteCpuUs),
+        ("\"overloaded\" responses that were retried", NodeFigure.Retries),
+        ("memory per key while running, bytes", NodeFigure.RunningBytesPerKey),
+        ("memory per key after a restart, bytes", NodeFigure.RestartedBytesPerKey),
     ];
 
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
             ["DEngine", .. etcd is null ? [] : (string[])["etcd", "ratio"]],
             figure => [Text(today, figure), .. etcd is null ? [] : (string[])[Text(etcd, figure), $"{RatioOf(figure, today, etcd)}"]]);
         WriteTable(
-            [builds.Reference.Name, "over itself", .. builds.Others.SelectMany(build => (string[])[build.Name, $"over {builds.Reference.Name}"])],
+            [builds.Reference.Name, "relative to itself", .. builds.Others.SelectMany(build => (string[])[build.Name, $"relative to {builds.Reference.Name}"])],
             figure =>
             [
                 Text(Of(builds.Reference), figure), $"{SelfRatioOf(figure)}",
@@ -46,7 +46,7 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
 
         if (smallKeys == 0) return;
         Console.WriteLine();
-        Console.WriteLine($"Memory for each key is the growth of RssAnon from {KeyMemoryRun.Few(smallKeys):N0} to {smallKeys:N0} keys, over the keys added.");
+        Console.WriteLine($"Memory per key is the growth of RssAnon from {KeyMemoryRun.Few(smallKeys):N0} to {smallKeys:N0} keys, divided by the keys added.");
         Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. DEngine writes a checkpoint after 2 MiB of log here.");
     }
 

@@ -21,7 +21,7 @@ internal static class LargeCommand
         DirectoryInfo data;
         try
         {
-            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench of large data runs on Linux only: it reads /proc.");
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The large data benchmark runs only on Linux, because it reads /proc.");
             options = LargeOptions.Parse(executable, directory, arguments);
             string etcdVersion = EtcdProduct.VersionOf(options.Etcd, "make bench-large LARGE");
             Console.WriteLine(MachineInfo.Read(etcdVersion, Directory.CreateDirectory(options.Data).FullName));
@@ -44,7 +44,7 @@ internal static class LargeCommand
             Console.WriteLine();
             foreach (string failure in failures) Console.WriteLine($"FAILED: {failure}");
             if (failures.Count == 0)
-                Console.WriteLine($"Passed: no refusal, no lost write{(options.IsCluster ? ", no election, no transfer to catch up" : "")}.");
+                Console.WriteLine($"Passed: no rejected request, no lost write{(options.IsCluster ? ", no election, no snapshot transfer to catch up" : "")}.");
             return failures.Count == 0 ? 0 : 1;
         }
         finally
@@ -74,7 +74,7 @@ internal static class LargeCommand
         return
         [
             .. columns.SelectMany(figures => figures.Failures.Select(failure => $"{figures.Name}: {failure}")),
-            .. table.Worse.Select(line => $"today's build is worse than {options.Builds.Reference.Name} in \"{line}\"."),
+            .. table.Worse.Select(line => $"the current build is worse than {options.Builds.Reference.Name} in \"{line}\"."),
         ];
     }
 }

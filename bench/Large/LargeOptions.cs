@@ -63,6 +63,6 @@ internal sealed record LargeOptions(Contenders Builds, string Data, bool IsClust
             };
         }
 
-        return File.Exists(executable) ? options : throw new ArgumentException($"There is no server at {executable}. `make build` makes dist/dengine.");
+        return File.Exists(executable) ? options : throw new ArgumentException($"There is no server at {executable}. Run `make build` to create dist/dengine.");
     }
 }

@@ -31,7 +31,7 @@ internal static class LargeRounds
             await RoundAsync(run => run.EndTurnsAsync(NodeFigure.OverwritePutsPerSecond, NodeFigure.OverwriteCpuUs, cancellationToken));
             foreach (SingleNodeRun run in runs) run.EndWriting();
 
-            Console.WriteLine($"kill -9 and a start in {Starts} rounds, and a read of every key");
+            Console.WriteLine($"kill -9 and a restart in {Starts} rounds, and a read of every key");
             for (int start = 0; start < Starts; start++) await RoundAsync(run => run.RestartAsync(puts, cancellationToken));
             await RoundAsync(run => run.VerifyAsync(cancellationToken));
         }

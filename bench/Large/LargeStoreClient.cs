@@ -36,7 +36,7 @@ internal sealed class LargeStoreClient : IDisposable
     public static async Task StartAndReadAsync(NodeGroup group, CancellationToken cancellationToken)
     {
         await group.StartAsync(cancellationToken);
-        await group.UntilAsync("answer a read", ReadsAsync, TimeSpan.FromMilliseconds(5), cancellationToken);
+        await group.UntilAsync("respond to a read", ReadsAsync, TimeSpan.FromMilliseconds(5), cancellationToken);
 
         async Task<bool> ReadsAsync()
         {

@@ -40,7 +40,7 @@ internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, St
     }
 
     public async Task<NodeView> ViewAsync(int node, CancellationToken cancellationToken) =>
-        await NodeView.AskAsync(_http, group.Endpoints[node], cancellationToken) ?? throw new IOException($"Node {node + 1} does not answer GET /cluster.");
+        await NodeView.AskAsync(_http, group.Endpoints[node], cancellationToken) ?? throw new IOException($"Node {node + 1} does not respond to GET /cluster.");
 
     public Task CatchUpAsync(int node, CancellationToken cancellationToken) => group.UntilAsync(
         $"bring node {node + 1} up to date",

@@ -38,7 +38,7 @@ internal static class LibraryCommand
             // Ctrl+C can end a node before this process handles the signal.
             await Task.Delay(100, cancellationToken);
             report.Write();
-            Console.Error.WriteLine($"The run has failed, so any results above are incomplete and may be invalid. {error.Message}");
+            Console.Error.WriteLine($"The run failed, so any results above are incomplete and may be invalid. {error.Message}");
             return 1;
         }
         finally

@@ -42,7 +42,7 @@ internal sealed class LibraryReport
         if (result.Verdict is not { } verdict) return;
         Console.WriteLine(verdict.IsWorse switch
         {
-            null => $"{result.Case.Key} is not judged, because it has fewer than {SampleComparison.RoundsMin} rounds.",
+            null => $"{result.Case.Key} is not compared, because it has fewer than {SampleComparison.RoundsMin} rounds.",
             true => $"WORSE: {result.Case.Key} reaches {verdict.Ratio} of the release's throughput, and the noise is {verdict.Noise:0.00}.",
             false => $"{result.Case.Key} is not worse than the release; the noise is {verdict.Noise:0.00}.",
         });

@@ -16,8 +16,8 @@ internal static class FlushPlot
         return $$"""
             <svg xmlns="http://www.w3.org/2000/svg" width="{{Margin + (panels.Length * (Plots.Width + Margin))}}" height="{{Top + (panels.Max(static panel => panel.Count()) * Plots.RowHeight) + Margin}}" font-family="system-ui, sans-serif" font-size="12" fill="#1b2330">
             <style>.memory{fill:#4c8df0} .disk{fill:#9aa6b8} .value{text-anchor:end;font-weight:600}</style>
-            <rect width="100%" height="100%" fill="#fff"/><text x="{{Margin}}" y="22" font-weight="600">Acknowledged puts a second, one node: DiskFirst, and MemFirst by when it syncs</text>
-            <text x="{{Margin}}" y="39" fill="#616c7d">The dots are one standard error to each side. Each panel has its own scale.</text>
+            <rect width="100%" height="100%" fill="#fff"/><text x="{{Margin}}" y="22" font-weight="600">Acknowledged puts per second, one node: DiskFirst, and MemFirst by flush policy</text>
+            <text x="{{Margin}}" y="39" fill="#616c7d">The dots are one standard error on each side. Each panel has its own scale.</text>
             {{string.Join('\n', panels.Select(Panel))}}
             </svg>
 
@@ -35,7 +35,7 @@ internal static class FlushPlot
         string label = kept switch
         {
             KeptWhen.Synced => "DiskFirst",
-            KeptWhen.FlushedAtOnce => "at once",
+            KeptWhen.FlushedAtOnce => "immediate",
             KeptWhen.FlushedBy100 => "100 entries, 20 ms",
             KeptWhen.FlushedBy1000 => "1,000 entries, 100 ms",
             _ => "every 2 ms",

@@ -44,7 +44,7 @@ public class WatchFanOut : IDisposable
     {
         do
         {
-            if (!await watch.MoveNextAsync()) throw new InvalidDataException("A watch has ended without a reason.");
+            if (!await watch.MoveNextAsync()) throw new InvalidDataException("A watch ended without a reason.");
         }
         while (watch.Current.Events.Count == 0);
     }

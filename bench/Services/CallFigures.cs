@@ -25,7 +25,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         if (_isSlow) await Task.Delay(CallTime, cancellationToken);
         if (!_isDown && request.Number != Cursed) return request.Number;
         Interlocked.Increment(ref _failures);
-        throw new IOException("The bank does not answer.");
+        throw new IOException("The bank is not responding.");
     }
 
     /// <returns>A row like those of <see cref="Pairing"/>, and a sentence about the rate.</returns>
@@ -37,7 +37,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
             new EngineServices { StateMachines = { [Name] = () => new BillingService() }, Calls = { [Name] = handlers } }, cancellationToken);
         EmbeddedEngine leader = cluster.Engines[0];
         string[] rest = await Pairing.CompareAsync(
-            $"CPU at rest in ms a second, with {Waiting:N0} calls that wait for a bank that is down over without", warmUps: 1, rounds: 3, Enumerable.Average,
+            $"idle CPU in ms per second, with {Waiting:N0} calls waiting for a bank that is down, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
             () => figures.RestInOutageAsync(leader, cancellationToken), () => figures.RestAsync(leader, cancellationToken), cancellationToken);
         return (rest, await figures.MeasureRateAsync(leader, cancellationToken));
     }
@@ -50,7 +50,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
             (_isDown, _failures) = (true, 0);
             await BillAsync(leader, Waiting, cancellationToken);
             while (Volatile.Read(ref _failures) < Waiting) await Task.Delay(LookPause, cancellationToken);
-            Console.WriteLine($"  {Waiting:N0} calls are made and have failed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
+            Console.WriteLine($"  {Waiting:N0} calls were made and had failed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
         }
 
         return await Rest.MeasureAsync(cancellationToken);
@@ -62,7 +62,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         {
             long begun = Stopwatch.GetTimestamp();
             await UntilAnsweredAsync(leader, cancellationToken);
-            Console.WriteLine($"  the bank is back, and they are answered after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
+            Console.WriteLine($"  the bank is back, and the calls completed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
         }
 
         return await Rest.MeasureAsync(cancellationToken);
@@ -82,7 +82,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
             rates.Add(CallsPerTurn / Stopwatch.GetElapsedTime(begun).TotalSeconds);
         }
 
-        return $"Calls of {CallTime.TotalMilliseconds} ms, {Concurrency} at a time, beside one that keeps failing: {Estimate.OfMean(rates)} are answered in a second.";
+        return $"Calls of {CallTime.TotalMilliseconds} ms, {Concurrency} at a time, while another keeps failing: {Estimate.OfMean(rates)} complete per second.";
     }
 
     private async Task BillAsync(EmbeddedEngine leader, int count, CancellationToken cancellationToken)

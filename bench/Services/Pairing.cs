@@ -18,7 +18,7 @@ internal static class Pairing
         var load = new TurnLoad(new ClusterScenario("", Callers, requestOf));
         return async () => await load.RunAsync(RequestsPerTurn) is var turn && turn.Failed == 0
             ? RequestsPerTurn / turn.Seconds
-            : throw new IOException($"{turn.Failed} requests have failed: {turn.Error}");
+            : throw new IOException($"{turn.Failed} requests failed: {turn.Error}");
     }
 
     /// <summary>Returns a row of the table: the label, both figures, their ratio, and the reference's ratio to itself.</summary>

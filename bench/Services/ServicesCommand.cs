@@ -11,7 +11,7 @@ internal static class ServicesCommand
     private const string Name = "values";
     private const int Timers = 100_000, TimersPerCommand = 500, Connections = 10;
 
-    private static readonly string[] Columns = ["figure", "measured", "reference", "ratio", "reference over itself"];
+    private static readonly string[] Columns = ["figure", "measured", "reference", "ratio", "reference relative to itself"];
 
     /// <summary>Runs the benchmark. Returns 0 if every timer fired without an election, or 1 otherwise.</summary>
     /// <param name="release">The directory of a release's libraries, or null to skip the comparison.</param>
@@ -23,7 +23,7 @@ internal static class ServicesCommand
         await using EmbeddedCluster cluster = await StartAsync(cancellationToken);
         IServiceClient service = cluster.Engines[0].Service(Name);
         rows.Add(await Pairing.CompareAsync(
-            $"CPU at rest in ms a second, with {Timers:N0} pending timers over without", warmUps: 1, rounds: 3, Enumerable.Average,
+            $"idle CPU in ms per second, with {Timers:N0} pending timers, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
             () => RestAfterAsync(first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
             () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
             cancellationToken));
@@ -51,7 +51,7 @@ internal static class ServicesCommand
         (Func<Task<double>> theirs, IAsyncDisposable theirCluster) = await MachineLoad.StartOnAsync(release, cancellationToken);
         await using IAsyncDisposable stopsTheirs = theirCluster;
         return await Pairing.CompareAsync(
-            "a `JsonStateMachine`'s commands a second, today's over the release's", warmUps: 15, rounds: 40, Turns.RateOf, ours, theirs, cancellationToken);
+            "`JsonStateMachine` commands per second, relative to the release", warmUps: 15, rounds: 40, Turns.RateOf, ours, theirs, cancellationToken);
     }
 
     private static async Task<string[]> CompareWithPutsAsync(EmbeddedCluster cluster, CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal static class ServicesCommand
         try
         {
             return await Pairing.CompareAsync(
-                "a service's commands a second by the native client, over its puts", warmUps: 10, rounds: 30, Turns.RateOf,
+                "service commands per second through the native client, relative to its puts", warmUps: 10, rounds: 30, Turns.RateOf,
                 Pairing.RateOf(CommandOf), Pairing.RateOf(new KeyValueTarget(clients).Put), cancellationToken);
         }
         finally

@@ -81,10 +81,10 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
         {
             foreach ((int node, (Process process, _)) in _running)
             {
-                if (process.HasExited) throw new IOException($"Node {node} has ended:\n{string.Join('\n', LogOf(node).Split('\n').TakeLast(20))}");
+                if (process.HasExited) throw new IOException($"Node {node} exited:\n{string.Join('\n', LogOf(node).Split('\n').TakeLast(20))}");
             }
 
-            if (Stopwatch.GetElapsedTime(began) > Patience) throw new IOException($"The cluster has not got on for {Patience.TotalMinutes} minutes.");
+            if (Stopwatch.GetElapsedTime(began) > Patience) throw new IOException($"The cluster has made no progress for {Patience.TotalMinutes} minutes.");
         }
     }
 

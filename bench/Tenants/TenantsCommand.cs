@@ -94,7 +94,7 @@ internal static class TenantsCommand
         var start = new ProcessStartInfo(executable, [.. order, "--endpoints", endpoint]) { Environment = { ["DENGINE_USER"] = $"root:{Password}" } };
         using Process command = Process.Start(start)!;
         await command.WaitForExitAsync(cancellationToken);
-        if (command.ExitCode != 0) throw new IOException($"Beside the flood, root's command ended with code {command.ExitCode}.");
+        if (command.ExitCode != 0) throw new IOException($"During the flood, root's command exited with code {command.ExitCode}.");
     }
 
     /// <summary>Measures the latency of one put at a time, with a pause between puts. A rejection aborts the benchmark.</summary>
@@ -116,9 +116,9 @@ internal static class TenantsCommand
     {
         MarkdownTable.Write(
             ["the quiet tenant's puts", "p50 ms", "p99 ms"],
-            [Row("alone", alone), Row("beside the flood, without quotas", unlimited), Row("beside the flood, with quotas", beside)], textColumns: 1);
+            [Row("alone", alone), Row("during the flood, without quotas", unlimited), Row("during the flood, with quotas", beside)], textColumns: 1);
         double ratio = LatencyCounts.PercentileMs(beside, 99) / LatencyCounts.PercentileMs(alone, 99);
-        Console.WriteLine($"\nWith quotas the p99 is {ratio:0.00} times what it is alone; at most {RatioMax} are allowed.");
+        Console.WriteLine($"\nWith quotas the p99 is {ratio:0.00} times the p99 without the flood; the limit is {RatioMax}.");
         return ratio <= RatioMax ? 0 : 1;
 
         static string[] Row(string name, List<int[]> turns) => [name, $"{LatencyCounts.PercentileMs(turns, 50):0.00}", $"{LatencyCounts.PercentileMs(turns, 99):0.00}"];

@@ -43,6 +43,6 @@ internal sealed class Codec
         FrameResult frame = FrameParser.Parse(bytes, FrameFormat.PeerFrameBytesMax);
         var counter = new MessageCounter();
         DecodeError error = _decoder.DecodePeerMessage(bytes[..frame.Length], ref counter);
-        Invariant.Holds(error == DecodeError.None && counter.Messages == 1, "what was encoded is decoded");
+        Invariant.Holds(error == DecodeError.None && counter.Messages == 1, "the encoded message is decoded");
     }
 }

@@ -27,6 +27,6 @@ internal sealed class FollowerAppend : IWorkload
         raft.OnAppendRequest(RaftPass.Second, request, _entries, _pass.Now());
         _pass.EndPass();
         raft.OnPersisted(raft.LastTicket, _pass.Now());
-        Invariant.Holds(raft.DurableIndex == previous.Index + _entries.Length, "what was taken is durable");
+        Invariant.Holds(raft.DurableIndex == previous.Index + _entries.Length, "the accepted entries are durable");
     }
 }

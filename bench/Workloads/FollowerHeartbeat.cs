@@ -37,7 +37,7 @@ internal sealed class FollowerHeartbeat : IWorkload, INetwork, IPersistence, ISn
     {
         long before = _answers;
         Beat();
-        Invariant.Holds(_answers == before + 1, "a heartbeat is answered");
+        Invariant.Holds(_answers == before + 1, "a heartbeat gets a response");
     }
 
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => _answers++;
@@ -46,11 +46,11 @@ internal sealed class FollowerHeartbeat : IWorkload, INetwork, IPersistence, ISn
 
     public void Submit(SnapshotRequest request) => Invariant.Broken("no snapshot is due");
 
-    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Invariant.Broken("nothing was asked");
+    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Invariant.Broken("no request was submitted");
 
-    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => Invariant.Broken("nothing was asked");
+    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => Invariant.Broken("no request was submitted");
 
-    public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Invariant.Broken("nothing was asked");
+    public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Invariant.Broken("no request was submitted");
 
     public void OnEvent(NodeEvent happened) => Invariant.Holds(happened is not UndecodableFrame, "a heartbeat can be read");
 

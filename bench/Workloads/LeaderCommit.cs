@@ -21,6 +21,6 @@ internal sealed class LeaderCommit : IWorkload
         raft.OnPersisted(raft.LastTicket, _pass.Now());
         _pass.Accept(RaftPass.Third, position.Index);
         _pass.EndPass();
-        Invariant.Holds(taken && raft.CommitIndex == position.Index, "what was proposed is committed");
+        Invariant.Holds(taken && raft.CommitIndex == position.Index, "the proposed entry is committed");
     }
 }

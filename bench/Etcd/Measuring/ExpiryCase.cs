@@ -50,7 +50,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         LoadResult without = await PaceAsync(puts, Rest, cancellationToken);
         TimeSpan firstEnd = await WriteKeysInTimeAsync();
         long count = await CountAsync();
-        if (count != Keys) throw new InvalidDataException($"{count:N0} of {Keys:N0} keys exist {(firstEnd - _clock.Elapsed).TotalSeconds:0.0} s before the first is to end.");
+        if (count != Keys) throw new InvalidDataException($"{count:N0} of {Keys:N0} keys exist {(firstEnd - _clock.Elapsed).TotalSeconds:0.0} s before the first one should expire.");
 
         LoadResult during = await PaceAsync(puts, TimeSpan.FromTicks(Math.Max(0, (firstEnd - _clock.Elapsed).Ticks)), cancellationToken);
         await UntilGoneAsync();
@@ -81,7 +81,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
             if (_clock.Elapsed < writtenBy) return firstEnd;
         }
 
-        throw new TimeoutException($"In {AttemptsMax} attempts the keys were not written before they were to end.");
+        throw new TimeoutException($"In {AttemptsMax} attempts, the keys could not be written before their planned expiry.");
     }
 
     /// <summary>Writes the keys. Each writer stops at the first key for which the function returns no time to live.</summary>
@@ -97,7 +97,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     {
         for (TimeSpan deadline = _clock.Elapsed + Patience; await CountAsync() is > 0 and long left; await Task.Delay(50))
         {
-            if (_clock.Elapsed > deadline) throw new TimeoutException($"{left:N0} keys have outlived their time by about {Patience.TotalSeconds} s.");
+            if (_clock.Elapsed > deadline) throw new TimeoutException($"{left:N0} keys still exist about {Patience.TotalSeconds} s after they should have expired.");
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         Product[] expiring = options.Cases.Contains(Catalog.Expiry) ? [.. _products.OfType<ServerProduct>()] : [];
         if (expiring.Length == 0 && !Catalog.Lifecycles.SelectMany(Selected).Any()) return;
 
-        results.Announce("failover, start, rest and expiry: new clusters for each");
+        results.Announce("failover, startup, idle and expiry: new clusters for each");
 
         // These startups are not counted. They make this process compile its clients.
         foreach (Product product in _products) await StartAsync(product, 1, cancellationToken);
@@ -75,7 +75,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     /// </summary>
     private async Task RestAsync(CancellationToken cancellationToken)
     {
-        results.Announce("at rest: starting three nodes of each, and letting them settle");
+        results.Announce("idle: starting three nodes of each system, and letting them settle");
         var clusters = new List<NodeGroup>();
         try
         {
@@ -178,7 +178,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     private static async Task<long> ProbeAsync(NodeGroup cluster, LoadCallers[] callers, CancellationToken cancellationToken)
     {
         var acknowledged = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        string lastError = "none was answered";
+        string lastError = "no put received a response";
         long begun = Stopwatch.GetTimestamp();
         for (int attempt = 0; !acknowledged.Task.IsCompleted; attempt++)
         {

@@ -52,5 +52,5 @@ internal sealed class LoadSession : ILoadSession
     /// arrived, in either order.
     /// </summary>
     private async Task<long> ArrivalAsync(long sent) =>
-        await _watch!.NextArrivalAsync() is long arrived && arrived > sent ? arrived : throw new InvalidDataException("A put had two events.");
+        await _watch!.NextArrivalAsync() is long arrived && arrived > sent ? arrived : throw new InvalidDataException("A put produced two events.");
 }

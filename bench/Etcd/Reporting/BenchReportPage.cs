@@ -14,7 +14,7 @@ internal static class BenchReportPage
     ];
 
     private static readonly (string Name, string Label)[] LocalRows =
-        [("local-dictionary", "bare dictionary"), ("local-eventual", "eventual"), ("local-lease", "lease"), ("local-hot", "eventual, one key")];
+        [("local-dictionary", "plain dictionary"), ("local-eventual", "eventual"), ("local-lease", "lease"), ("local-hot", "eventual, one key")];
 
     private static readonly string[] Columns = [Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs, Figure.LoopUs, Figure.PauseUs];
 
@@ -63,28 +63,28 @@ internal static class BenchReportPage
     {
         return Section(
             "Throughput", "Longer is better.",
-            Compare("Puts, 1 caller", "a second", "put-1", Figure.PerSecond),
-            Compare("Puts, 100 callers", "a second", "put-100", Figure.PerSecond),
-            Compare("Puts, 1,000 callers", "a second", "put-1000", Figure.PerSecond),
-            Compare("Transactions, 100 callers", "a second", "txn-100", Figure.PerSecond),
-            Plot("Puts and 10,000 idle watches", "a second",
+            Compare("Puts, 1 caller", "per second", "put-1", Figure.PerSecond),
+            Compare("Puts, 100 callers", "per second", "put-100", Figure.PerSecond),
+            Compare("Puts, 1,000 callers", "per second", "put-1000", Figure.PerSecond),
+            Compare("Transactions, 100 callers", "per second", "txn-100", Figure.PerSecond),
+            Plot("Puts and 10,000 idle watches", "per second",
             [
                 ("etcd, without", "etcd-put-100", Figure.PerSecond), ("etcd, with", "etcd-watches", Figure.PerSecond),
                 ("DEngine, without", "native-put-100", Figure.PerSecond), ("DEngine, with", "native-watches", Figure.PerSecond),
             ]),
-            Compare("Linearizable reads, 1 caller", "a second", "read-1", Figure.PerSecond),
-            Compare("Linearizable reads, 100 callers", "a second", "read-100", Figure.PerSecond),
-            Plot("Local reads, one thread", "a second", LocalRows.Select(row => (row.Label, row.Name, Figure.PerSecond))))
+            Compare("Linearizable reads, 1 caller", "per second", "read-1", Figure.PerSecond),
+            Compare("Linearizable reads, 100 callers", "per second", "read-100", Figure.PerSecond),
+            Plot("Local reads, one thread", "per second", LocalRows.Select(row => (row.Label, row.Name, Figure.PerSecond))))
         + Section(
             "Latency of a put", "Shorter is better.",
             Compare("1 caller", "p50, ms", "put-1", Figure.P50Ms),
             Compare("100 callers", "p50, ms", "put-100", Figure.P50Ms),
-            Compare("At 4,000 a second", "p50, ms", "paced", Figure.P50Ms),
+            Compare("At 4,000 per second", "p50, ms", "paced", Figure.P50Ms),
             Compare("1 caller", "p99, ms", "put-1", Figure.P99Ms),
             Compare("100 callers", "p99, ms", "put-100", Figure.P99Ms),
-            Compare("At 4,000 a second", "p99, ms", "paced", Figure.P99Ms),
-            Compare("Until its event at a watcher", "p50, ms", "event", Figure.P50Ms),
-            Compare("Until its event at a watcher", "p99, ms", "event", Figure.P99Ms),
+            Compare("At 4,000 per second", "p99, ms", "paced", Figure.P99Ms),
+            Compare("Until a watcher gets its event", "p50, ms", "event", Figure.P50Ms),
+            Compare("Until a watcher gets its event", "p99, ms", "event", Figure.P99Ms),
             Plot("While 100,000 keys expire", "p99, ms", [("before", "native-expiry", Figure.P99MsWithout), ("meanwhile", "native-expiry", Figure.P99Ms)]))
         + Section(
             "CPU of the three nodes", "Shorter is better. Embedded nodes include their callers.",
@@ -92,13 +92,13 @@ internal static class BenchReportPage
             Compare("A put, 100 callers", "µs", "put-100", Figure.NodesCpuUs),
             Compare("A read, 100 callers", "µs", "read-100", Figure.NodesCpuUs))
         + Section(
-            "Failover, start and rest", "Shorter is better.",
+            "Failover, startup and idle", "Shorter is better.",
             Compare("kill -9 to the next write", "ms", "failover", Figure.FirstWriteMs),
-            Compare("Start to first write, one node", "ms", "start-1", Figure.FirstWriteMs),
-            Compare("Start to first write, three nodes", "ms", "start-3", Figure.FirstWriteMs),
-            Compare("Memory of a node at rest", "resident MB", "rest", Figure.ResidentMb),
-            Compare("CPU of a node at rest", "% of a core", "rest", Figure.CorePercent),
-            Compare("CPU of a new cluster for a request", "µs", "cold", Figure.NodesCpuUs),
+            Compare("Startup to first write, one node", "ms", "start-1", Figure.FirstWriteMs),
+            Compare("Startup to first write, three nodes", "ms", "start-3", Figure.FirstWriteMs),
+            Compare("Memory of an idle node", "resident MB", "rest", Figure.ResidentMb),
+            Compare("CPU of an idle node", "% of a core", "rest", Figure.CorePercent),
+            Compare("CPU per request in a new cluster", "µs", "cold", Figure.NodesCpuUs),
             Compare("One run of a command", "ms", "command", Figure.P50Ms),
             Plot("This machine", "ms", [("write and sync", Catalog.Machine, Figure.SyncMs), ("round trip", Catalog.Machine, Figure.RoundTripMs)]));
 
@@ -115,5 +115,5 @@ internal static class BenchReportPage
 
     private static string Section(string title, string note, params string[] plots) => plots.All(plot => plot.Length == 0)
         ? ""
-        : $"""<h2>{title}</h2><p class="faint">{note} The dots are one standard error to each side.</p><div class="plots">{string.Concat(plots)}</div>""";
+        : $"""<h2>{title}</h2><p class="faint">{note} The dots are one standard error on each side.</p><div class="plots">{string.Concat(plots)}</div>""";
 }

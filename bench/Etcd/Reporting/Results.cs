@@ -108,12 +108,12 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
             string reference = options.Builds.Reference.Name;
             string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
             int judged = lines.Count(line => line.Comparison.IsWorse is not null);
-            yield return judged == 0 ? ($"The build \"{build.Name}\" is not judged against {reference}: that takes {SampleComparison.RoundsMin} rounds.", true)
-                : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in each of {judged} lines.", false)
-                : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
+            yield return judged == 0 ? ($"The build \"{build.Name}\" is not compared with {reference}, because that needs {SampleComparison.RoundsMin} rounds.", true)
+                : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in any of {judged} rows.", false)
+                : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} rows: {string.Join(", ", worse)}.", true);
             string[] noisy = [.. lines.Where(line => line.Comparison.Noise > NoiseMax).Select(line => $"{line.Case} ({line.Figure})")];
             if (noisy.Length > 0)
-                yield return ($"The noise of over {100 * NoiseMax:0}% could hide a loss in {string.Join(", ", noisy)}. More rounds would lower it.", true);
+                yield return ($"Noise of over {100 * NoiseMax:0}% could hide a regression in {string.Join(", ", noisy)}. More rounds would lower it.", true);
         }
 
         if (Failed == 0) yield return ("No request failed.", false);
@@ -122,13 +122,13 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
         double[] shares = [.. Series.Select(series => series.Average(sample => sample.OthersShare))];
         int crowded = shares.Count(share => share > Sample.OthersShareMax);
-        string others = $"Other processes took {100 * shares.Average():0}% of the machine on average, and {100 * shares.Max():0}% during one cluster's case.";
+        string others = $"Other processes used {100 * shares.Average():0}% of the machine on average, and {100 * shares.Max():0}% during one cluster's case.";
         yield return crowded == 0 ? (others, false) : ($"{crowded} of {shares.Length} measurements were disturbed; their ratios are marked *. {others}", true);
 
         foreach (string name in Measured.Where(sample => sample.LeaderChanged).Select(sample => sample.Case).Distinct())
             yield return ($"The leader changed during {name}; its ratios are marked *.", true);
         if (machine.FileSystem is "tmpfs" or "ramfs")
-            yield return ("The data was in memory, where a sync is free. Name a directory on a disk with --data.", true);
+            yield return ("The data was in memory, where a sync is free. Specify a directory on a disk with --data.", true);
     }
 
     /// <summary>

@@ -78,8 +78,8 @@ internal static class TerminalReport
 
         MarkdownTable.Write(
             [
-                "case", "figure", builds.Reference.Name, "over itself",
-                .. builds.Others.SelectMany(build => (string[])[build.Name, $"over {builds.Reference.Name}"]), .. hasEtcd ? (string[])["today over etcd"] : [],
+                "case", "figure", builds.Reference.Name, "relative to itself",
+                .. builds.Others.SelectMany(build => (string[])[build.Name, $"relative to {builds.Reference.Name}"]), .. hasEtcd ? (string[])["today relative to etcd"] : [],
             ],
             rows,
             textColumns: 2);
@@ -94,7 +94,7 @@ internal static class TerminalReport
     private static string Describe(string figure, string value) => figure switch
     {
         Figure.PerSecond => $"{value,9}/s",
-        Figure.PerCpuSecond => $"{value} for a second of CPU",
+        Figure.PerCpuSecond => $"{value} per CPU second",
         Figure.P50Ms => $"p50 {value,5} ms",
         Figure.P99Ms => $"p99 {value,5} ms",
         Figure.P99MsWithout => $"p99 without expiry {value} ms",
@@ -102,7 +102,7 @@ internal static class TerminalReport
         Figure.NodesCpuUs => $"CPU {value,5} us",
         Figure.LoopUs => $"loop {value} us",
         Figure.PauseUs => $"pauses {value} us",
-        Figure.PerLoopSecond => $"{value} for a second of the loop",
+        Figure.PerLoopSecond => $"{value} per second of loop time",
         Figure.GeneratorCpuUs => $"generator {value} us",
         Figure.FirstWriteMs => $"{value} ms",
         Figure.ResidentMb => $"{value} MB",

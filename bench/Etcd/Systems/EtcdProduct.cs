@@ -22,7 +22,7 @@ internal sealed class EtcdProduct(string executable) : Product
     {
         if (etcd is null) return "not run";
         const string Prefix = "etcd Version: ";
-        string advice = $"Install it (Debian and Ubuntu: `sudo apt-get install etcd-server`), or name it: {makeVariable}=\"--etcd PATH\".";
+        string advice = $"Install it (Debian and Ubuntu: `sudo apt-get install etcd-server`), or specify its path: {makeVariable}=\"--etcd PATH\".";
         try
         {
             using Process process = Process.Start(new ProcessStartInfo(etcd, "--version") { RedirectStandardOutput = true })!;
@@ -30,7 +30,7 @@ internal sealed class EtcdProduct(string executable) : Product
             process.WaitForExit();
             return first.StartsWith(Prefix, StringComparison.Ordinal)
                 ? first[Prefix.Length..]
-                : throw new ArgumentException($"`{etcd} --version` does not answer as etcd does. {advice}");
+                : throw new ArgumentException($"`{etcd} --version` did not print an etcd version. {advice}");
         }
         catch (Win32Exception error)
         {

@@ -7,7 +7,7 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The <c>dengine</c> server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
-    public override string Name => Tls is null ? "dengine" : RequiresLogin ? "dengine with TLS and a login" : "dengine with TLS";
+    public override string Name => Tls is null ? "dengine" : RequiresLogin ? "dengine with TLS and authentication" : "dengine with TLS";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
 

@@ -21,7 +21,7 @@ internal sealed record TlsFiles(string Directory)
         using Process process = Process.Start(new ProcessStartInfo(executable, arguments) { RedirectStandardOutput = true })!;
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
-        return process.ExitCode == 0 ? files : throw new IOException($"`dengine certs init` has ended with code {process.ExitCode}. {output}");
+        return process.ExitCode == 0 ? files : throw new IOException($"`dengine certs init` exited with code {process.ExitCode}. {output}");
     }
 
     /// <summary>

@@ -65,7 +65,7 @@ internal sealed class Watches : IAsyncDisposable
     public async Task CheckIdleAsync()
     {
         if (_failure.Task.IsCompleted) await _failure.Task;
-        if (_arrivals.Reader.TryPeek(out _)) throw new InvalidDataException("A watch had an event that no put explains.");
+        if (_arrivals.Reader.TryPeek(out _)) throw new InvalidDataException("A watch received an event that matches no put.");
     }
 
     public async ValueTask DisposeAsync()
@@ -123,7 +123,7 @@ internal sealed class Watches : IAsyncDisposable
                 for (int events = eventsOf(message); events > 0; events--) _arrivals.Writer.TryWrite(Stopwatch.GetTimestamp());
             }
 
-            throw new InvalidDataException("A watch has ended without a reason.");
+            throw new InvalidDataException("A watch ended without a reason.");
         }
         catch (Exception error)
         {

@@ -54,7 +54,7 @@ internal abstract class EtcdWorkload : ILoadSession
             LoadOperation.List or LoadOperation.Seek => new Pages(order),
             LoadOperation.Renew => new Renewals(order),
             LoadOperation.Subscribe => new Subscriptions(order),
-            _ => throw new ArgumentOutOfRangeException(nameof(order), order.Case, "This case is no workload."),
+            _ => throw new ArgumentOutOfRangeException(nameof(order), order.Case, "This case is not a workload."),
         };
         await workload.PrepareAsync();
         return workload;
@@ -74,7 +74,7 @@ internal abstract class EtcdWorkload : ILoadSession
 
     protected static void Check(bool holds, string what)
     {
-        if (!holds) throw new InvalidDataException($"An answer is wrong: {what}.");
+        if (!holds) throw new InvalidDataException($"Unexpected response: {what}.");
     }
 
     protected GrpcChannel ChannelOf(int caller) => _channels[caller % _channels.Length];

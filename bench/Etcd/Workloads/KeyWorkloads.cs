@@ -31,7 +31,7 @@ internal sealed class Gets(LoadRequest order) : EtcdWorkload(order)
     protected override Request RequestOf(int caller) => async key =>
     {
         RangeResponse response = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(key) });
-        Check(response.Records is [var record] && record.Value.Length == Value.Length, "a get lacks its value");
+        Check(response.Records is [var record] && record.Value.Length == Value.Length, "a get returned no value");
     };
 }
 

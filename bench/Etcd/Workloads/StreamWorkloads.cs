@@ -24,7 +24,7 @@ internal sealed class Renewals(LoadRequest order) : EtcdWorkload(order)
         return async _ =>
         {
             await call.RequestStream.WriteAsync(new RenewalRequest { Id = _leases[caller] });
-            Check(await call.ResponseStream.MoveNext() && call.ResponseStream.Current.Seconds == Seconds, "a lease is not renewed");
+            Check(await call.ResponseStream.MoveNext() && call.ResponseStream.Current.Seconds == Seconds, "a lease was not renewed");
         };
     }
 }
@@ -39,9 +39,9 @@ internal sealed class Subscriptions(LoadRequest order) : EtcdWorkload(order)
         return async key =>
         {
             await call.RequestStream.WriteAsync(new WatchRequest { Create = new() { Key = KeyOf(key) } });
-            Check(await responses.MoveNext() && responses.Current is { Created: true, Canceled: false }, "a watch is not created");
+            Check(await responses.MoveNext() && responses.Current is { Created: true, Canceled: false }, "a watch was not created");
             await call.RequestStream.WriteAsync(new WatchRequest { Cancel = new() { Id = responses.Current.Id } });
-            Check(await responses.MoveNext() && responses.Current.Canceled, "a watch is not cancelled");
+            Check(await responses.MoveNext() && responses.Current.Canceled, "a watch was not cancelled");
         };
     }
 }

@@ -52,15 +52,15 @@ internal abstract class WatchedWrites(LoadRequest order, int streams, int watche
         while (await responses.MoveNext())
         {
             (WatchResponse response, long now) = (responses.Current, Stopwatch.GetTimestamp());
-            Check(!response.Canceled, "a watch is cancelled");
+            Check(!response.Canceled, "a watch was cancelled");
             foreach (Event change in response.Events) OnEvent(change, now);
             int arrivals = response.Created ? 1 : response.Events.Count;
             long left = Interlocked.Add(ref _awaited, -arrivals);
-            Check(left >= 0, "an event has come twice");
+            Check(left >= 0, "an event arrived twice");
             if (arrivals > 0 && left == 0) _arrived.SetResult();
         }
 
-        throw new InvalidDataException("A stream of watches has ended.");
+        throw new InvalidDataException("A watch stream ended unexpectedly.");
     }
 }
 
