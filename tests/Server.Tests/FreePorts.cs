@@ -5,12 +5,12 @@ namespace DEngine.Server.Tests;
 
 internal static class FreePorts
 {
-    /// <summary>Below the range that outgoing connections take theirs from: while a node is down, no other process may get its port by chance.</summary>
+    /// <summary>The ports are below the ephemeral range, so that no outgoing connection takes a node's port while the node is down.</summary>
     private const int First = 20_000, Count = 10_000;
 
     private static int _last = Random.Shared.Next(Count);
 
-    /// <summary>Ports that no process listened on a moment ago. None is given twice: it may be of another test's node that is down.</summary>
+    /// <summary>Returns ports that were free a moment ago. None is returned twice, because it may belong to another test's stopped node.</summary>
     public static int[] Take(int count)
     {
         List<int> ports = [];

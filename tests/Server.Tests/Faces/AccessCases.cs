@@ -8,7 +8,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>Logins, permissions and the audit log. The embedded client is the application's, and needs no login.</summary>
+/// <summary>Authentication, permissions and the audit log. The embedded client belongs to the application, and needs no credentials.</summary>
 public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixture<AccessCases.SecuredNodes>
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -105,7 +105,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
         foreach ((string line, Func<Task> request) in steps)
         {
-            // Refusals beyond a rate are only counted, and the case before this one may have used it up.
+            // Rejections above a rate limit are only counted, and the previous case may have used up the limit.
             if (line.StartsWith("login", StringComparison.Ordinal)) Assert.Equal(line, $"login {await request().OutcomeAsync()}");
             await RealCluster.UntilAsync(async () =>
             {
@@ -178,7 +178,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
         string[] outcomes = await Task.WhenAll(requests.Append(watch.NextAsync()).Select(Cases.OutcomeAsync));
 
-        // A deleted user's connections are closed after two seconds, and a slow machine may not have answered the put by then.
+        // A deleted user's connections are closed after two seconds, and a slow machine may not have responded to the put by then.
         Assert.All(outcomes.Skip(closes && outcomes[0] == ErrorCodes.UnknownOutcome ? 1 : 0), outcome => Assert.Equal(code, outcome));
         Assert.Equal((hidden, 2), await cluster.Trusted.GetAsync(key) is { } entry ? (entry.Revision, entry.Version) : default);
     }
@@ -192,10 +192,10 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
         return lease.Id;
     }
 
-    /// <summary>Three nodes that require logins, each with an audit log in a file.</summary>
+    /// <summary>Three nodes that require authentication, each with an audit log in a file.</summary>
     public sealed class SecuredNodes() : FaceCluster(3, options => options.Auth.AuditLogPath = Path.Combine(options.Cluster.DbRootDir, $"audit{options.Cluster.NodeId}.log"))
     {
-        /// <summary>At the leader, so that the followers lag behind its changes.</summary>
+        /// <summary>Manages users and roles at the leader, so that the followers lag behind its changes.</summary>
         internal StoreAuth Auth { get; private set; } = null!;
 
         public override async Task InitializeAsync()
@@ -204,7 +204,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
             await SecuredNode.SecureAsync(Auth = Trusted.Auth);
         }
 
-        /// <summary>The lines that are complete.</summary>
+        /// <summary>Reads the complete lines of a node's audit log.</summary>
         internal IEnumerable<JsonNode> AuditOf(EmbeddedEngine node)
         {
             string path = Nodes[node.NodeId].Options.Auth.AuditLogPath!;

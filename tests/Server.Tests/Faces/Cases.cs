@@ -3,12 +3,12 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>What the cases share: outcomes and answers as text.</summary>
+/// <summary>Shared helpers that format outcomes and responses as text.</summary>
 internal static class Cases
 {
     public const string Ok = "ok";
 
-    /// <summary>In the place of a code, where the connection fails.</summary>
+    /// <summary>The outcome that is used instead of an error code when the connection fails.</summary>
     public const string Unreachable = "unreachable";
 
     public static IReadOnlyList<Face> AllFaces { get; } = Enum.GetValues<Face>();

@@ -4,7 +4,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>A budget of 16 MiB has 2 MiB for a deletion, which is 956 keys of 1,000 bytes.</summary>
+/// <summary>A memory budget of 16 MiB allows 2 MiB for one deletion, which is 956 keys of 1,000 bytes.</summary>
 public sealed class DeletionCases
 {
     private const int Keys = 2000;
@@ -61,7 +61,7 @@ public sealed class DeletionCases
             return (await cluster.Leader.GetStatusAsync()).Store.HistoryBytes;
         }));
 
-        // History has 1 MiB and a burst 2 MiB, which one more piece may pass. All pieces at once would be 10 MB.
+        // History may use 1 MiB and a burst 2 MiB, which one more piece may exceed. All pieces together would take 10 MB.
         Assert.InRange(historyBytes.Max(), 1, 9 << 19);
     });
 
@@ -71,7 +71,7 @@ public sealed class DeletionCases
         long lease = (await cluster.Trusted.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(cluster.Trusted, 10 * Keys, new PutOptions { Lease = lease }));
 
-        // Each key takes 3,416 of the 6 MiB for data.
+        // Each key is charged 3,416 bytes of the 6 MiB for data.
         Assert.Equal(1800, (await cluster.Leader.GetStatusAsync()).Store.Keys);
         await cluster.Trusted.RevokeLeaseAsync(lease);
         Assert.Empty((await cluster.Trusted.GetRangeAsync(All)).Entries);

@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>The ways into a node. The cases of this folder reach each of them through <see cref="IKeyValueClient"/>.</summary>
+/// <summary>A node's front ends. The test cases in this folder use each of them through <see cref="IKeyValueClient"/>.</summary>
 public enum Face
 {
     Embedded,

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>Nodes in this process that serve every face. It closes the clients that it has made.</summary>
+/// <summary>In-process nodes that serve every front end. The cluster disposes the clients that it creates.</summary>
 public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : IAsyncLifetime
 {
     private readonly ConcurrentQueue<object> _clients = new();
@@ -16,17 +16,17 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
 
     internal EmbeddedEngine Leader => Nodes.Running.MaxBy(engine => engine.IsLeader)!;
 
-    /// <summary>In a cluster of one, the leader.</summary>
+    /// <summary>A follower, or the leader in a single-node cluster.</summary>
     internal EmbeddedEngine Follower => Nodes.Running.MinBy(engine => engine.IsLeader)!;
 
-    /// <summary>For what a case prepares and checks. It needs no login.</summary>
+    /// <summary>A client for a test's setup and assertions. It needs no credentials.</summary>
     internal IKeyValueClient Trusted => Leader.Client;
 
     private ILoggerFactory? Loggers { get; init; }
 
     internal static EngineServices ServicesWith(TimeSpan requestTimeout) => new EngineServices { RequestTimeout = requestTimeout }.WithEtcdApi();
 
-    /// <summary>For a case that needs nodes of its own.</summary>
+    /// <summary>Runs a test on a cluster of its own.</summary>
     internal static async Task RunAsync(int nodes, Action<DEngineOptions>? configure, Func<FaceCluster, Task> test, ILoggerFactory? loggers = null)
     {
         FaceCluster cluster = new(nodes, configure) { Loggers = loggers };
@@ -50,12 +50,12 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
         await Nodes.DisposeAsync();
     }
 
-    /// <summary>A client that asks one node only. It logs in with its first request.</summary>
-    /// <param name="face">The way in.</param>
-    /// <param name="node">By default a follower, whose requests go the longest way.</param>
-    /// <param name="user">Null: no login.</param>
-    /// <param name="password">By default the right one.</param>
-    /// <param name="timeout">Of a native client. The other faces have the node's.</param>
+    /// <summary>Creates a client that talks to one node only. It authenticates with its first request.</summary>
+    /// <param name="face">The front end to use.</param>
+    /// <param name="node">The node to connect to. The default is a follower, whose requests take the longest path.</param>
+    /// <param name="user">The user name, or null for an unauthenticated client.</param>
+    /// <param name="password">The password. The default is the user's correct password.</param>
+    /// <param name="timeout">The request timeout of a native client. The other front ends use the node's.</param>
     internal IKeyValueClient Connect(Face face, EmbeddedEngine? node = null, string? user = null, string? password = null, TimeSpan? timeout = null)
     {
         node ??= Follower;
@@ -65,7 +65,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
         {
             Face.Embedded => node.Client,
 
-            // The client's own limits are out of the way, so that the node's are met.
+            // The client's own limits are raised, so that requests reach the node's limits.
             Face.Native => Owned(new DEngineClient(new DEngineClientOptions
             {
                 Endpoints = [address],
@@ -92,7 +92,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
     }
 }
 
-/// <summary>The cases of the store share three nodes, and run one after the other, for some of them compact its history.</summary>
+/// <summary>Three nodes that the store's test cases share. The cases run sequentially, because some of them compact the history.</summary>
 public sealed class ThreeNodes() : FaceCluster(3)
 {
     [CollectionDefinition(nameof(ThreeNodes))]

@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>Runs a theory on every face, but for those that lack the feature.</summary>
+/// <summary>Runs a theory on every front end, except those that lack the feature.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class FacesAttribute : DataAttribute
 {

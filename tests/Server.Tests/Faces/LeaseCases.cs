@@ -57,7 +57,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
         (IKeyValueClient store, string at) = (cluster.Connect(face), $"{_at}{face}/");
         await using Watching watch = await Watching.BeginAsync(store, KeyRange.Prefix(at));
 
-        // On a busy machine the lease may end before it has keys.
+        // On a busy machine the lease may expire before it has keys.
         PutOptions held;
         do held = new() { Lease = (await store.GrantLeaseAsync(TimeSpan.FromSeconds(2))).Id };
         while (await store.CommitAsync(Txn.Do(Txn.Put($"{at}a", "1", held), Txn.Put($"{at}b", "2", held))).OutcomeAsync() == ErrorCodes.LeaseNotFound);

@@ -6,7 +6,7 @@ using static DEngine.Txn;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>A request is taken up to a limit. Beyond it the request is refused, and changes nothing.</summary>
+/// <summary>A request is accepted up to a limit. Beyond it the request is rejected, and changes nothing.</summary>
 [Collection(nameof(ThreeNodes))]
 public sealed class LimitCases(ThreeNodes cluster)
 {
@@ -21,7 +21,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         await store.PutAsync(key, value);
         (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
 
-        // A node tells a native client only that its write is invalid.
+        // A node reports to a native client only that its write is invalid.
         string refusedWrite = face == Face.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
         Task[] writes =
         [
@@ -39,7 +39,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         KeyValueEntry entry = Assert.Single((await store.ScanAsync(_at)).Entries);
         Assert.True(entry.Version == 1 && entry.Key.Span.SequenceEqual(key) && entry.Value.Span.SequenceEqual(value));
 
-        // Two such values are more than a request of etcd's may have.
+        // Two values of this size exceed the request limit of etcd's API.
         if (!face.IsEtcd()) Assert.True((await store.CompareAndSwapAsync(key, value, value)).Succeeded);
     }
 

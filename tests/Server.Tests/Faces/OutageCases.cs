@@ -5,14 +5,14 @@ using static DEngine.Server.Tests.Faces.Cases;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>A node that stops, or has no leader. Only there does an answer show which consistency a read has got.</summary>
+/// <summary>A node that stops, or has no leader. Only then does a response reveal which consistency a read was given.</summary>
 public sealed class OutageCases
 {
     private const string Served = "v", Waits = ErrorCodes.NoLeader, Refused = ErrorCodes.InvalidRequest;
 
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A native client always names a consistency, by default linearizable. Of etcd's, only "serializable" is eventual.</summary>
+    /// <summary>A native client always names a consistency, by default linearizable. In etcd's API, only "serializable" is eventual.</summary>
     private static readonly (ReadPolicy Default, bool MayOverride, ReadConsistency? Asked, string Embedded, string Native, string Http, string Etcd)[] Reads =
     [
         (ReadPolicy.LinearizableRead, true, null, Waits, Waits, Waits, Waits),

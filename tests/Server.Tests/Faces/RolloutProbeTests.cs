@@ -5,7 +5,7 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>Whichever probe an orchestrator uses, it stops at a node that cannot run the service.</summary>
+/// <summary>Whichever readiness probe an orchestrator uses, a rollout stops at a node that cannot run the service.</summary>
 public sealed class RolloutProbeTests
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class RolloutProbeTests
         foreach (string path in new[] { "/healthz", "/livez" }) Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(path));
         Assert.Equal(ServingStatus.Serving, await AskGrpcAsync(cluster.Endpoints[2]));
 
-        // An application that waits at its start goes on, and serves its store.
+        // An application that waits for the node at startup continues, and serves its store.
         await old.WaitReadyAsync().WaitAsync(Waiting.Limit);
 
         async Task<HttpStatusCode> StatusOfAsync(string path)

@@ -1,9 +1,9 @@
 namespace DEngine.Server.Tests.Faces;
 
-/// <summary>When a node's watches run out, the connection that has most gives way.</summary>
+/// <summary>When a node reaches its watch limit, the connection with the most watches loses one.</summary>
 public sealed class WatchShareCases
 {
-    /// <summary>Each watch of HTTP/1.1 has a connection of its own, so those faces are only newcomers here.</summary>
+    /// <summary>Each HTTP/1.1 watch has its own connection, so those front ends appear here only as the new client.</summary>
     [Theory]
     [InlineData(Face.Embedded, Face.Native)]
     [InlineData(Face.Embedded, Face.Http)]

@@ -30,7 +30,7 @@ internal sealed class Watching : IAsyncDisposable
     /// <summary>Begins a watch, and ends it.</summary>
     public static async Task TryAsync(IKeyValueClient store, KeyRange keys) => await (await BeginAsync(store, keys)).DisposeAsync();
 
-    /// <summary>The next revision that has events, which read "Put a=2 (was 1), Delete b" without their prefix.</summary>
+    /// <summary>Returns the next revision that has events, formatted as "Put a=2 (was 1), Delete b" without the prefix.</summary>
     public async Task<(long Revision, string Events)> NextAsync(string prefix = "")
     {
         do Assert.True(await _batches.MoveNextAsync(), "the watch has ended without an error");

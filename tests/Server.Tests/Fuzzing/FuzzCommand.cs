@@ -5,7 +5,7 @@ using SharpFuzz;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>What <c>make fuzz</c> runs: AFL++ on one target after the other, in an instrumented copy of this program.</summary>
+/// <summary>Implements <c>make fuzz</c>, which runs AFL++ on each target in turn, in an instrumented copy of this program.</summary>
 internal static class FuzzCommand
 {
     public const string WorkerVerb = "fuzz-worker";
@@ -14,7 +14,7 @@ internal static class FuzzCommand
 
     private static readonly string[] Libraries = ["Protocol", "Core", "Storage", "Network", "AspNetCore", "Etcd"];
 
-    /// <returns>0: nothing was found. 1: something was. 2: the fuzzer could not run.</returns>
+    /// <returns>0 if nothing was found, 1 if there are findings, and 2 if the fuzzer could not run.</returns>
     public static int Run(string output, string minutes, string[] names)
     {
         if (!double.TryParse(minutes, CultureInfo.InvariantCulture, out double total) || total is not (> 0 and <= 100_000))
@@ -42,7 +42,7 @@ internal static class FuzzCommand
         }
     }
 
-    /// <summary>The process that AFL++ drives. Without AFL++ it runs its standard input once, which repeats a finding.</summary>
+    /// <summary>The process that AFL++ drives. Without AFL++ it runs its standard input once, which reproduces a finding.</summary>
     public static int Serve(string name)
     {
         var target = FuzzTarget.Named(name);
@@ -72,7 +72,7 @@ internal static class FuzzCommand
         string[] arguments = ["-i", samples, "-o", directory, "-V", $"{seconds}", "-t", $"{HangMs}", "-G", $"{InputBytesMax}", "--", "dotnet", program, WorkerVerb, target.Name];
         var start = new ProcessStartInfo("afl-fuzz", arguments) { RedirectStandardOutput = true };
 
-        // The program is no native binary, and reports its exceptions itself. Nothing of the machine needs to be tuned for it.
+        // The program is not a native binary, and reports its exceptions itself. The machine needs no tuning for it.
         foreach (string setting in (string[])["SKIP_BIN_CHECK", "I_DONT_CARE_ABOUT_MISSING_CRASHES", "SKIP_CPUFREQ", "NO_AFFINITY", "NO_UI", "FAST_CAL"])
             start.Environment[$"AFL_{setting}"] = "1";
 

@@ -1,12 +1,12 @@
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>A parser of ours, as a function of any bytes.</summary>
-/// <param name="Name">For <c>make fuzz TARGET=</c>.</param>
+/// <summary>One of DEngine's parsers, as a function of arbitrary bytes.</summary>
+/// <param name="Name">The name for <c>make fuzz TARGET=</c>.</param>
 /// <param name="Samples">Valid inputs. A function, because instrumented code must not run before the fuzzer is attached.</param>
-/// <param name="Parse">True: a value. False: a refusal. Any exception is a bug.</param>
+/// <param name="Parse">Returns true if the input is accepted, and false if it is rejected. Any exception is a bug.</param>
 internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples, Func<byte[], bool> Parse)
 {
-    /// <summary>Room for fixed buffers and for a document of the input, and far less than a believed length would take.</summary>
+    /// <summary>Enough for fixed buffers and a parsed document of the input, and far less than trusting a length field would allocate.</summary>
     private const long AllocatedBytesMax = 4 << 20, AllocatedPerByteMax = 512;
 
     public static IReadOnlyList<FuzzTarget> All { get; } =
@@ -32,7 +32,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("backup", SnapshotTargets.BackupSamples, SnapshotTargets.RestoreBackup),
     ];
 
-    /// <summary>tests/Core.Tests damages its inputs already.</summary>
+    /// <summary>Whether tests/Core.Tests already feeds corrupted inputs to this parser.</summary>
     public bool HasOwnPropertyTest { get; private init; }
 
     public static FuzzTarget Named(string name) => All.Single(target => target.Name == name);
@@ -47,7 +47,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         return isValue;
     }
 
-    /// <summary>For a parser that refuses by throwing <typeparamref name="TRefusal"/>.</summary>
+    /// <summary>Runs a parser that rejects input by throwing <typeparamref name="TRefusal"/>, and returns whether it accepted.</summary>
     public static bool Passes<TRefusal>(Action parse)
         where TRefusal : Exception
     {

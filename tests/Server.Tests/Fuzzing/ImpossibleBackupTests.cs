@@ -3,7 +3,7 @@ using DEngine.Core.Snapshots;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>Backups whose checksums fit, and whose numbers no node writes.</summary>
+/// <summary>Backups with valid checksums and with numbers that no node writes.</summary>
 public sealed class ImpossibleBackupTests
 {
     private const int IndexAt = 16, TermAt = 24;
@@ -27,7 +27,7 @@ public sealed class ImpossibleBackupTests
     [InlineData(long.MaxValue)]
     public void A_backup_with_a_time_that_no_entry_has_is_refused(long milliseconds)
     {
-        // The time ends the digest, which is the last chunk before the end.
+        // The time is the last field of the digest, which is the last chunk before the end marker.
         BinaryPrimitives.WriteInt64LittleEndian(_backup.AsSpan(^(SnapshotFormat.EndBytes + sizeof(long))), milliseconds);
         Assert.False(SnapshotTargets.RestoreBackup(_backup));
     }

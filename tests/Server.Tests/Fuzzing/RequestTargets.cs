@@ -11,7 +11,7 @@ using Grpc.Core;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>What comes in an HTTP request.</summary>
+/// <summary>Fuzz targets for the parts of an HTTP request.</summary>
 internal static class RequestTargets
 {
     public static IEnumerable<byte[]> TokenSamples()

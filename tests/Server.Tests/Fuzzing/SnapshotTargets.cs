@@ -13,7 +13,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>Snapshots and backups. Checksums are made to fit, so that damage reaches the parsers behind them.</summary>
+/// <summary>Fuzz targets for snapshots and backups. Checksums are recomputed, so that corruption reaches the parsers.</summary>
 internal static class SnapshotTargets
 {
     private const int PieceHeaderBytes = 1 + sizeof(ushort);
@@ -50,7 +50,7 @@ internal static class SnapshotTargets
 
     public static IEnumerable<byte[]> UserSamples() => [SampleState.Create().Access.State.Bytes.ToArray()];
 
-    /// <summary>In a whole snapshot, a digest keeps damage from this parser.</summary>
+    /// <summary>Fuzzes the users section alone, because in a complete snapshot a digest keeps corruption from reaching its parser.</summary>
     public static bool ReadUsers(byte[] input) => FuzzTarget.Passes<InvalidDataException>(() =>
     {
         AccessState state = AccessSection.Read(input, new SessionTable(new Core.StateMachine.Sessions.SessionOptions()));
@@ -66,7 +66,7 @@ internal static class SnapshotTargets
         return [file.WrittenSpan.ToArray()];
     }
 
-    /// <summary>As <c>dengine snapshot restore</c>: a first reading, then the copy, without and with <c>--bump-revision</c>.</summary>
+    /// <summary>Verifies and then copies the backup, as <c>dengine snapshot restore</c> does, without and with <c>--bump-revision</c>.</summary>
     public static bool RestoreBackup(byte[] input) => FuzzTarget.Passes<InvalidDataException>(() =>
     {
         byte[] file = WithChecksums(input);

@@ -9,7 +9,9 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>Commands. One that throws when it is applied would stop every node, at every start; so would one that spoils the next snapshot.</summary>
+/// <summary>
+/// Fuzz targets for commands. A command that throws when applied, or corrupts the next snapshot, would stop every node at every startup.
+/// </summary>
 internal static class StateTargets
 {
     public static IEnumerable<byte[]> StoreSamples()
@@ -67,14 +69,14 @@ internal static class StateTargets
 
     public static bool ParseMachineCommand(byte[] input) => MachineControl.TryRead(input) is not null;
 
-    /// <summary>As a user, whose rights are looked up by the command's keys, and then unchecked.</summary>
+    /// <summary>Applies the command as a user, whose permissions are looked up by the command's keys, and then as a trusted caller.</summary>
     private static void ApplyAndReload(byte[] command, FeatureLevel? level = null)
     {
         Applier applier = SampleState.Create();
         applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command, level);
         applier.Send(CallerMark.Trusted, command, level);
 
-        // A command for a state machine that is not here halts it, and a node takes no snapshot until it has looked for that one's last state.
+        // A command for a state machine that is not registered halts it, and a node takes no snapshot until it has looked for its last state.
         if (NamePrefix.IsIn(command) && MachineControl.TryRead(command) is null) return;
         Assert.Equal(applier.ComputeDigest(), SnapshotTargets.Restore(SnapshotTargets.PiecesOf(applier), applier.Applied).ComputeDigest());
     }

@@ -11,7 +11,7 @@ using DEngine.Tracing;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
-/// <summary>The native protocol. Messages and hellos get a fitting length and checksum, which a fuzzer would never guess.</summary>
+/// <summary>Fuzz targets for the native protocol. Messages and hellos get a valid length and checksum, which a fuzzer would never guess.</summary>
 internal static class WireTargets
 {
     public static IEnumerable<byte[]> FrameSamples() => Golden(hellos: false);

@@ -29,7 +29,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/v3/watch", 501)]
     public async Task Pages_answer_with_their_status(string path, int status)
     {
-        // A probe that meets a pause of the machine says "not ready", as it should.
+        // A probe that coincides with a pause of the machine correctly reports "not ready".
         Answer answer = await node.Get(path);
         if (status == 200) await RealCluster.UntilAsync(async () => (answer = await node.Get(path)).Code != 503);
         Assert.Equal(status, answer.Code);

@@ -29,7 +29,7 @@ public sealed class EmbeddedHttpTests : IDisposable
         Assert.Equal("value", (await cluster[2].Client.GetAsync("key"))?.ValueText);
         Assert.Contains("leader", (await Session.Run("cluster", "--endpoints", cluster.Endpoints[1])).Out, StringComparison.Ordinal);
 
-        // A stop frees the port of the metrics.
+        // The restart works only if stopping a node frees its metrics port.
         await cluster.StartNodeAsync(3);
         uint leader = (await cluster.WaitForLeaderAsync()).NodeId;
         string[] page = (await GetAsync($"http://127.0.0.1:{metricsPorts[leader - 1]}/metrics")).Body.Split('\n');

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace DEngine.Server.Tests.Http;
 
-/// <summary>Bodies that trickle in and answers that are not taken: there is a bound to what they hold.</summary>
+/// <summary>The memory that slowly arriving request bodies can hold is bounded.</summary>
 public sealed class HttpMemoryTests
 {
     private readonly ByteBudget _memory = new(100_000);

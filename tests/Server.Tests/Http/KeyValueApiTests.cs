@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Limits;
 
 namespace DEngine.Server.Tests.Http;
 
-/// <summary>Alone, for one test counts the bytes that the whole process allocates.</summary>
+/// <summary>These tests run alone, because one of them counts the bytes that the entire process allocates.</summary>
 [Collection(nameof(Flood))]
 public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode>
 {
@@ -102,7 +102,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
         }
         catch (HttpRequestException)
         {
-            // The connection may be cut before a sender that does not listen has read the answer.
+            // The connection may be closed before a client that is still sending has read the response.
         }
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 50 << 20);
         Assert.Equal(200, (await node.Post("/put", Body("after", "v"))).Code);

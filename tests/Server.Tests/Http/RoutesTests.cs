@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Http;
 
 public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
 {
-    /// <summary>Whatever the answer is: what each path gives, what it refuses, and a path that there is none of.</summary>
+    /// <summary>Covers each path's successful responses and rejections, and an unknown path.</summary>
     [Theory]
     [InlineData("GET", "", null)]
     [InlineData("GET", "?key=missing", null)]

@@ -17,17 +17,17 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     private HttpServer? _http;
     private EmbeddedEngine? _engine;
 
-    /// <summary>No other node of this process has it.</summary>
+    /// <summary>A node id that is unique in this process.</summary>
     public uint Id { get; } = (uint)Interlocked.Increment(ref _numbers);
 
     public int Port { get; } = FreePorts.Take(1)[0];
 
     public HttpClient Client { get; private set; } = new();
 
-    /// <summary>Every path that is answered.</summary>
+    /// <summary>Every path that the node serves.</summary>
     public IReadOnlyList<string> Paths { get; private set; } = [];
 
-    /// <summary>What long requests and answers share.</summary>
+    /// <summary>The memory budget that large requests and responses share.</summary>
     public ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
 
     public Action<DEngineOptions>? Configure { get; init; }
@@ -97,6 +97,6 @@ public sealed record Answer(HttpStatusCode Status, string Body)
 
     public static async Task<Answer> Of(HttpResponseMessage response) => new(response.StatusCode, await response.Content.ReadAsStringAsync());
 
-    /// <summary>What stands in the body under this name.</summary>
+    /// <summary>Returns the named property of the JSON body.</summary>
     public System.Text.Json.JsonElement Field(string name) => System.Text.Json.JsonDocument.Parse(Body).RootElement.GetProperty(name);
 }

@@ -110,7 +110,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
 
     private async Task<JsonElement> PageAsync(string query) => JsonElement.Parse(await _http.GetStringAsync(new Uri($"/machines/shop/events{query}", UriKind.Relative)));
 
-    /// <summary>A GET if there is no body. Single quotes stand for double ones, in the body and in the answer.</summary>
+    /// <summary>Sends a POST, or a GET if there is no body. Single quotes stand for double ones, in the body and in the response.</summary>
     private async Task<string> SendAsync(string path, string? body, string? key = null)
     {
         using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, $"/machines/{path}");

@@ -8,8 +8,9 @@ namespace DEngine.Server.Tests.Kubernetes;
 public sealed class KubeadmTests
 {
     /// <summary>
-    /// kubeadm cannot run one check alone. So it shares a network namespace with the node, where it reaches nothing else, and has no container runtime. It finds
-    /// no programs, which ends the preflight after its checks and before it would pull an image. For the API server it wants an address other than 127.0.0.1.
+    /// kubeadm cannot run a single check. So it shares a network namespace with the node, where it reaches nothing else and has no container runtime.
+    /// Its PATH is empty, which ends the preflight after the checks and before it would pull an image.
+    /// It requires an API server address other than 127.0.0.1.
     /// </summary>
     private const string Script = """
         "$1" link set lo up && "$1" address add 192.0.2.1/32 dev lo || exit

@@ -14,7 +14,7 @@ public sealed class LargeListTests(ControlPlane plane, ITestOutputHelper output)
 {
     private const int SecretCount = 500, SecretBytes = 300_000;
 
-    /// <summary>An API server fills its watch cache with pages of 10,000 objects, so it asks for all of these in one answer.</summary>
+    /// <summary>An API server fills its watch cache in pages of 10,000 objects, so it asks for all of these in one response.</summary>
     [FactWith(ApiServer.Program)]
     public async Task A_second_API_server_starts_on_150_MB_of_Secrets_in_512_MiB_while_every_read_at_the_first_succeeds()
     {
@@ -25,7 +25,7 @@ public sealed class LargeListTests(ControlPlane plane, ITestOutputHelper output)
             0, SecretCount, new ParallelOptions { MaxDegreeOfParallelism = 4 },
             async (number, _) => await first.CreateAsync(Objects.Secrets, Objects.WithData($"secret-{number}", secret)));
 
-        // Long enough that its answer needs room at a node, as the list does.
+        // The value is long enough that its response needs a node's response memory, as the list does.
         await first.CreateAsync(Objects.ConfigMaps, Objects.WithData("unrelated", new string('u', 20_000)));
         await using Repeater reader = new(_ => first.GetAsync($"{Objects.ConfigMaps}/unrelated"));
         var clock = Stopwatch.StartNew();
@@ -40,7 +40,7 @@ public sealed class LargeListTests(ControlPlane plane, ITestOutputHelper output)
         Assert.InRange(peak, 1, 511);
         Assert.DoesNotContain("unexpected ListAndWatch error", second.Log, StringComparison.Ordinal);
 
-        // Version 0 is answered from the cache.
+        // Version 0 is served from the cache.
         JsonNode[] cached = (await second.Client.GetAsync($"{Objects.Secrets}?resourceVersion=0")).Items();
         Assert.Equal(SecretCount, cached.Count(item => item.Data() == secret));
     }

@@ -57,7 +57,7 @@ public sealed class MoveTests : IDisposable
         Assert.All(back, item => Assert.True(item.Version() > versionOfDEngine));
         Assert.Equal(HttpStatusCode.NotFound, await returned.Client.StatusOfAsync($"{Objects.Events}/on-etcd"));
 
-        // A controller that has run all the time still holds DEngine's versions. It must be told to read again.
+        // A controller that kept running still holds DEngine's versions. It must be made to read again.
         await ApiClient.AssertRefusedAsync(HttpStatusCode.Conflict, returned.Client.UpdateAsync(Objects.ConfigMaps, after[0].Labelled("stale")));
         foreach (string collection in new[] { Objects.ConfigMaps, Objects.Events })
         {
@@ -85,7 +85,7 @@ public sealed class MoveTests : IDisposable
         await _etcd.StartAsync();
         using ApiServer server = await ApiServer.StartAsync(_credentials, _etcd.Urls);
 
-        // More than one page of make-mirror, which has 1,000 keys.
+        // This is more than one page of make-mirror, which has 1,000 keys.
         await Parallel.ForAsync(
             0, 1100, new ParallelOptions { MaxDegreeOfParallelism = 8 },
             async (number, _) => await server.Client.CreateAsync(Objects.ConfigMaps, Objects.WithData($"on-etcd-{number}", $"{number}")));

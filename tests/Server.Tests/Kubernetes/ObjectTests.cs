@@ -71,7 +71,7 @@ public sealed class ObjectTests(ControlPlane plane) : IClassFixture<ControlPlane
             Assert.Equal(expected.Length - listed.Count, (int?)page["metadata"]!["remainingItemCount"] ?? 0);
             next = page.Continuation();
 
-            // Both lie on pages that are still to come.
+            // Both objects are on later pages.
             await Api.DeleteAsync($"{collection}/paged-{199 - (listed.Count / 10)}");
             await Api.CreateAsync(collection, Objects.For(collection, $"paged-late-{listed.Count}"));
         }

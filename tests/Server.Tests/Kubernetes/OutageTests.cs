@@ -32,7 +32,7 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
         await writer.StopAsync();
         output.WriteLine($"writes: {writer}");
 
-        // A write that has failed with the leader may have happened, so the list says which changes are due.
+        // A write that failed when the leader died may have been applied, so the expected changes come from the list.
         Change last = Added(await Api.CreateAsync(collection, Objects.For(collection, "watched-last")));
         Change[] stored = [.. (await Api.GetAsync(collection)).Items().Select(Added).Where(IsOurs).OrderBy(change => change.Version)];
         Assert.Empty(acknowledged.Except(stored));

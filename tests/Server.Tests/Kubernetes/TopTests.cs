@@ -14,7 +14,7 @@ public sealed class TopTests(ControlPlane plane, ITestOutputHelper output) : ICl
 {
     private ApiClient Api => plane.Server.Client;
 
-    /// <summary>Both clients reach the store as the API server, so their keys tell them apart.</summary>
+    /// <summary>Both clients reach the store through the API server, so only their keys distinguish them.</summary>
     [FactWith(ApiServer.Program)]
     public async Task Top_names_a_client_that_lists_and_a_client_that_writes_within_ten_seconds()
     {

@@ -11,7 +11,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>Connections and calls count against the memory budget, and a connection without a login gets little of either.</summary>
+/// <summary>Connections and calls count against the memory budget, and unauthenticated connections get only a small share.</summary>
 public sealed class ConnectionCostTests
 {
     private const string Range = "/etcdserverpb.KV/Range", Unknown = "/no.Such/Method";
@@ -111,7 +111,7 @@ public sealed class ConnectionCostTests
             IKeyValueClient next = cluster.Connect(Face.Native, user: "root");
             await RealCluster.UntilAsync(async () => await next.PutAsync("key", "next").OutcomeAsync() == Cases.Ok);
 
-            // The first user's connection is older still, and would have been closed in place of this one.
+            // The first user's connection is even older, and would otherwise have been closed instead of this one.
             await closed;
         });
 
@@ -132,7 +132,7 @@ public sealed class ConnectionCostTests
         return socket;
     }
 
-    /// <summary>By default it fails before Kestrel's own 30 s for headers are over.</summary>
+    /// <summary>Sends bytes, and waits for the node to close the socket. The default limit is below Kestrel's own 30 s header timeout.</summary>
     private static async Task SendUntilClosedAsync(Socket socket, byte[] bytes, TimeSpan? patience = null)
     {
         using CancellationTokenSource deadline = new(patience ?? TimeSpan.FromSeconds(25));
@@ -142,7 +142,7 @@ public sealed class ConnectionCostTests
         Assert.True(end is null or IOException, $"The node has not closed the connection: {end?.Message}");
     }
 
-    /// <summary>The greeting of HTTP/2, and the headers of calls whose requests never come.</summary>
+    /// <summary>Builds the HTTP/2 preface, and the headers of calls whose requests never arrive.</summary>
     private static byte[] Http2Calls(string path, int calls, bool endsHeaders)
     {
         const byte Headers = 1, Settings = 4, EndHeaders = 4;

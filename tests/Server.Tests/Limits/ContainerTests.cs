@@ -46,7 +46,7 @@ public sealed class ContainerTests
             for (int key = 0; key < 219; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);
         }
 
-        // With the key by which the cluster was found ready, there are 220.
+        // There are 220 keys, including the one that the readiness check wrote.
         await cluster[1].KillAsync();
         string backup = $"{cluster.DataOf(1)}.backup";
 
@@ -63,7 +63,7 @@ public sealed class ContainerTests
         Assert.True(command.Said.Contains(said, StringComparison.Ordinal), command.Said);
     }
 
-    /// <summary>Each key twice, by 16 writers.</summary>
+    /// <summary>Overwrites each key twice, with 16 concurrent writers.</summary>
     private static Task OverwriteAsync(DEngineClient client, int keys) => Parallel.ForAsync(
         0, 2 * keys, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (write, token) => await client.PutAsync(Encoding.UTF8.GetBytes($"k{write % keys}"), Value, token));
 }

@@ -48,7 +48,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
             for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
         }
 
-        // `make limits` gives each kind a flood of its own at each node; the suite mixes the kinds that are judged alike.
+        // `make limits` gives each kind its own flood at each node. The regular suite mixes the kinds that have the same checks.
         (string Name, Func<int, byte[]> Opening)[] alike = [.. Kinds.Where(kind => !IsHealthCheck(kind.Name))];
         (string Name, Func<int, byte[]> Opening)[] floods = Flood.IsFullSize
             ? [.. Kinds, .. Kinds, .. Kinds]
@@ -86,7 +86,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     private void Start(int node, int files = 1024) =>
         _cluster.Start(node, "env", "LOG_LEVEL=info", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
 
-    /// <summary>The flooded node leads, so the member that starts again and the clients of the third one all need it.</summary>
+    /// <summary>The flooded node is the leader, so the restarted member and the third node's clients all depend on it.</summary>
     private async Task FloodAsync(NodeEyes eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
     {
         (int restarted, int third) = ((node % 3) + 1, ((node + 1) % 3) + 1);
@@ -106,7 +106,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
 
             await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Said.Contains($"Connected to node {node}", StringComparison.Ordinal)));
 
-            // At the node's port health checks may crowd each other out: members must not wait for them.
+            // At the node's port, health checks may crowd each other out, because members must not wait for them.
             foreach (string port in IsHealthCheck(kind.Name) ? ports[1..] : ports)
             {
                 Assert.Contains("alive", await _http.GetStringAsync(new Uri($"http://{port}/healthz")), StringComparison.Ordinal);

@@ -6,17 +6,17 @@ using DEngine.Protocol.Wire.Greeting;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>Tests that take the whole machine.</summary>
+/// <summary>Tests that need the machine to themselves.</summary>
 [CollectionDefinition(nameof(Flood), DisableParallelization = true)]
 public sealed class OneAtATime;
 
-/// <summary>Connections that send something and then no more, or a byte a second. Each dials again a second after it is closed.</summary>
+/// <summary>Connections that send an opening and then nothing, or one byte a second. Each reconnects a second after it is closed.</summary>
 internal sealed class Flood : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
 
-    /// <summary>Set by <c>make limits</c>; the suite runs the same with less.</summary>
+    /// <summary>Whether <c>make limits</c> is running. The regular suite runs the same tests at a smaller size.</summary>
     public static bool IsFullSize => TestSize.IsFull;
 
     /// <summary>Completes when each connection has been made once.</summary>
@@ -35,7 +35,7 @@ internal sealed class Flood : IAsyncDisposable
         return flood;
     }
 
-    /// <summary>The greeting of a node; 0: of a native client.</summary>
+    /// <summary>Builds the handshake of a node, or of a native client if the id is 0.</summary>
     public static byte[] Hello(int node)
     {
         byte[] bytes = new byte[Handshake.HelloBytesMax];

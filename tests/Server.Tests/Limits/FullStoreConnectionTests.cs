@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>A node whose store leaves little memory admits fewer connections, and must tell its operator so.</summary>
+/// <summary>A node whose store leaves little memory admits fewer connections, and must report that to its operator.</summary>
 public sealed class FullStoreConnectionTests : IDisposable
 {
     private const int IdleConnections = 300;

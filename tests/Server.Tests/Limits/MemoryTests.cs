@@ -151,7 +151,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }
 
-    /// <summary>Zeros, each of which is six bytes of JSON.</summary>
+    /// <summary>The values are zero bytes, each of which takes six bytes in JSON.</summary>
     [Theory]
     [InlineData("memory")]
     [InlineData("faster")]

@@ -16,7 +16,7 @@ using KeepAlive = Grpc.Core.AsyncDuplexStreamingCall<Etcdserverpb.LeaseKeepAlive
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>No caller shuts the others out by what it holds. Beside root there are the users app and noisy, which may both use own/.</summary>
+/// <summary>No caller can lock others out by holding resources. The users are root, app and noisy. Both app and noisy may use own/.</summary>
 public sealed class OwnerTests : IDisposable
 {
     private const int Places = 8;
@@ -34,7 +34,7 @@ public sealed class OwnerTests : IDisposable
         DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(
             () => cluster.Connect(face, user: "noisy", timeout: TimeSpan.FromSeconds(1)).PutAsync("own/k", "v").AsTask());
 
-        // A native client tries other nodes until its time is over.
+        // A native client tries other nodes until its timeout expires.
         Assert.Equal(face == Face.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, refusal.Code);
         await cluster.Connect(face, user: "app").PutAsync("own/k", "v");
         await cluster.Connect(face, user: "root").PutAsync("k", "v");
@@ -45,7 +45,7 @@ public sealed class OwnerTests : IDisposable
     [Faces(Except = [Face.Embedded])]
     public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(Face face) => RunAsync(FewConnections, async cluster =>
     {
-        // A native client that has lost its connection must give up before the idle connection of app ends and makes room.
+        // A native client that has lost its connection must give up before the idle connection of app ends and frees a slot.
         IKeyValueClient holder = cluster.Connect(face, user: "noisy", timeout: RealCluster.Patience / 3);
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
@@ -249,7 +249,7 @@ public sealed class OwnerTests : IDisposable
         await client.PutAsync("own/k", "opens the session");
         await LeakAsync(cluster, "noisy", Places - 1);
 
-        // The connection that has been idle longest gives way, and the client dials again.
+        // The connection that has been idle longest is evicted, and the client reconnects.
         await cluster.Connect(Face.Http, user: "app").PutAsync("own/other", "v");
         await Assert.ThrowsAnyAsync<DEngineException>(() => client.GetAsync("own/k").AsTask());
 
@@ -313,7 +313,7 @@ public sealed class OwnerTests : IDisposable
         return answer.StatusCode;
     }
 
-    /// <summary>Takes every place with an idle connection.</summary>
+    /// <summary>Fills connection slots with idle connections, by default all of them.</summary>
     private async Task LeakAsync(FaceCluster cluster, string? user, int count = Places)
     {
         string? token = user is null ? null : await TokenOfAsync(cluster, user);

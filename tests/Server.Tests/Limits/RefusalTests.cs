@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Limits;
 
 public sealed class RefusalTests
 {
-    /// <summary>Has this program run a node, and a thread that throws when the file that is named next is there.</summary>
+    /// <summary>The verb that makes this program run a node, and a thread that throws once the file in the next argument exists.</summary>
     public const string ThrowingVerb = "throw-beside-node";
 
     internal static Task<int> RunThrowingAsync(string file, string[] command)
@@ -53,7 +53,7 @@ public sealed class RefusalTests
             ("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/3.0", 505),
         ];
 
-        // Each several times: an answer may lose a race with the end of its connection.
+        // Short cases are sent several times, because a response may lose a race with the close of its connection.
         foreach ((string request, int status) in cases.SelectMany(one => Enumerable.Repeat(one, one.Request.Length < 1000 ? 20 : 1)))
         {
             using TcpClient client = new();
@@ -82,7 +82,7 @@ public sealed class RefusalTests
         Assert.DoesNotContain("Kestrel", cluster.LogOf(1), StringComparison.Ordinal);
     }
 
-    /// <summary>The endpoint takes the body of a long write without a word, and hangs up.</summary>
+    /// <summary>The endpoint reads the body of a long write, and closes the connection without responding.</summary>
     [Fact]
     public async Task The_command_line_sends_a_long_write_once()
     {
@@ -146,7 +146,7 @@ public sealed class RefusalTests
         answers[0].Dispose();
         await RealCluster.UntilAsync(async () => (answers[0] = await BeginAsync()).IsSuccessStatusCode);
 
-        // Or until its client has read nothing for too long.
+        // A backup also ends when its client has read nothing for too long.
         await RealCluster.UntilAsync(async () => (await BeginAsync()).IsSuccessStatusCode);
         GC.KeepAlive(answers);
         await cluster[1].TerminateAsync();

@@ -6,8 +6,8 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.Limits;
 
 /// <summary>
-/// What <c>make soak</c> runs: 1,000 operations a second, and a kill -9 each minute. Nodes 1 and 2 take turns, as leader and as follower. Node 3 lives through
-/// all of it, so that a leak would show. Answers are judged by <c>make torture</c>.
+/// Implements <c>make soak</c>: 1,000 operations a second, and a kill -9 each minute. Nodes 1 and 2 are killed in turn, as leader and as follower.
+/// Node 3 runs throughout, so that a leak would show. Responses are checked by <c>make torture</c>, not here.
 /// </summary>
 internal sealed class Soak : IDisposable
 {
@@ -21,12 +21,12 @@ internal sealed class Soak : IDisposable
     private long _done;
     private long _notDone;
 
-    /// <summary>Writes a value, or reads the key if there is none.</summary>
+    /// <summary>Writes a value, or reads the key if the value is null.</summary>
     private delegate Task Way(string key, string? value);
 
     public void Dispose() => _cluster.Dispose();
 
-    /// <exception cref="FindingException">Something grew.</exception>
+    /// <exception cref="FindingException">Memory, descriptors or disk usage grew.</exception>
     public async Task RunAsync(int minutes)
     {
         using NodeEyes eyes = new(_cluster);
@@ -57,7 +57,7 @@ internal sealed class Soak : IDisposable
         JudgeGrowth(samples);
     }
 
-    /// <summary>Log and memory rise and fall with the snapshots, so the highest values of two thirds of the run are compared. The first one warms up.</summary>
+    /// <summary>Log and memory rise and fall with snapshots, so the peaks of the second and last thirds are compared. The first is warmup.</summary>
     private static void JudgeGrowth(List<long[]> samples)
     {
         int third = samples.Count / 3;
@@ -88,7 +88,7 @@ internal sealed class Soak : IDisposable
         return [peak / 1_000_000, _cluster[node].Descriptors, disk / 1_000_000];
     }
 
-    /// <summary>Writes and reads by turns.</summary>
+    /// <summary>Alternates between writes and reads.</summary>
     private async Task CallAsync(int caller, Way[] ways, CancellationToken stop)
     {
         long start = Stopwatch.GetTimestamp();

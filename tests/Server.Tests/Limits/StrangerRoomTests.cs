@@ -8,10 +8,10 @@ using DEngine.Server.Tests.Faces;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>Some of etcd's methods are read without a login. What their callers hold is not taken from users.</summary>
+/// <summary>Some etcd methods are read before authentication. The resources that their callers hold are not taken from users.</summary>
 public sealed class StrangerRoomTests
 {
-    /// <summary>Together they are more than the 2 MiB that the node has for requests, and each is shorter than any method's limit.</summary>
+    /// <summary>Together the requests exceed the node's 2 MiB for requests, and each is shorter than any method's limit.</summary>
     private const int RequestsMax = 300, RequestBytes = 15_000;
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class StrangerRoomTests
         List<HttpResponseMessage> streams = [];
         try
         {
-            // The answer begins with the refusal of the watch, and the stream stays open.
+            // The response begins with the rejection of the watch, and the stream stays open.
             for (int stream = 0; stream < 8; stream++)
             {
                 using StringContent watch = new("""{"create_request":{"key":"a2V5"}}""");
@@ -75,7 +75,7 @@ public sealed class StrangerRoomTests
         DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
     };
 
-    /// <summary>A proxy carries the requests of users and of strangers on one connection.</summary>
+    /// <summary>Authenticates once on the connection, like a proxy that carries authenticated and unauthenticated requests on it.</summary>
     private static async Task LogInAsync(HttpClient proxy)
     {
         using HttpResponseMessage login = await proxy.PostAsJsonAsync("/login", new { user = "root", password = SecuredNode.PasswordOf("root") });
@@ -102,7 +102,7 @@ public sealed class StrangerRoomTests
             || (answer.Headers.TryGetValues("grpc-message", out IEnumerable<string>? texts) && texts.Contains("etcdserver: too many requests"));
     }
 
-    /// <summary>A request whose end never comes.</summary>
+    /// <summary>A request body that never ends.</summary>
     private sealed class UnfinishedBody : HttpContent
     {
         private readonly TaskCompletionSource _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -21,7 +21,7 @@ public sealed class LineWriterTests : IDisposable
         Assert.Equal(LineWriter.FileBytesMax + 1, new FileInfo(Older).Length);
     }
 
-    /// <summary>/dev/full refuses every write as a full disk does.</summary>
+    /// <summary>/dev/full fails every write, as a full disk does.</summary>
     [Fact]
     public void A_full_disk_costs_lines_and_not_the_process()
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Logging;
 
-/// <summary>What callers send stays text in a log, and their values stay out of it.</summary>
+/// <summary>Control characters from callers are escaped in a log, and callers' values are never logged.</summary>
 public sealed class PlainLogTests
 {
     private const string Acting = "a\a\e[2J\u009B2J\u202Eb\nc", Plain = @"a\u0007\u001b[2J\u009b2J\u202eb | c";

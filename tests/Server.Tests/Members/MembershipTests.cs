@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Members;
 
-/// <summary>Changes of members that went wrong in other systems, on real processes. Each test names its report.</summary>
+/// <summary>Membership changes that went wrong in other systems, run on real processes. Each test cites the original report.</summary>
 public sealed class MembershipTests(ITestOutputHelper output)
 {
     private const string Removed = "it was removed";
@@ -146,7 +146,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         foreach (int node in nodes) await eyes.ReadyAsync(node);
     }
 
-    /// <summary>Repeats the order while its outcome is unknown: a busy machine may take longer than a node waits.</summary>
+    /// <summary>Retries an admin request while its outcome is unknown, because a busy machine may take longer than a node waits.</summary>
     private static async Task OrderAsync(RealCluster cluster, params string[] order)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
@@ -156,7 +156,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         Assert.True(answer.ExitCode == 0, $"{string.Join(' ', order)}: {answer.Error}");
     }
 
-    /// <summary>As a node has them once it is up to date.</summary>
+    /// <summary>Returns the members as a node sees them once it is up to date.</summary>
     private static async Task<string> MembersAsync(RealCluster cluster, int node)
     {
         using NodeEyes eyes = new(cluster);
@@ -165,7 +165,9 @@ public sealed class MembershipTests(ITestOutputHelper output)
         return string.Join(", ", shown.RootElement.GetProperty("members").EnumerateArray().Select(m => $"{m.GetProperty("id")} {m.GetProperty("status")}"));
     }
 
-    /// <summary>Up to 100 requests a second before, during and after a change; their number. The longest is printed, not judged.</summary>
+    /// <summary>
+    /// Sends up to 100 requests a second before, during and after a change, and returns their count. The longest latency is printed, not checked.
+    /// </summary>
     private async Task<int> RepeatDuringAsync(Func<int, Task> request, Func<Task> change)
     {
         await request(0);

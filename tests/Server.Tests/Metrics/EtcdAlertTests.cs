@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Metrics;
 
-/// <summary>A real Prometheus scrapes three real nodes, and evaluates what etcd's alerts ask.</summary>
+/// <summary>A real Prometheus scrapes three real nodes, and evaluates the queries of etcd's alerts.</summary>
 [Trait("Size", "Long")]
 public sealed class EtcdAlertTests
 {

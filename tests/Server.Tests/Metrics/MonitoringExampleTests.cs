@@ -29,7 +29,7 @@ public sealed class MonitoringExampleTests
             await QuotaAdmin.SetAsync(leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
         await RealCluster.UntilAsync(async () =>
         {
-            // These appear with their first measurement.
+            // These metrics appear with their first measurement.
             metrics = await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[(int)(await cluster.Nodes.WaitForLeaderAsync()).NodeId - 1]}/metrics"));
             return metrics.Contains("round_trip_seconds{", StringComparison.Ordinal) && metrics.Contains("_bucket{", StringComparison.Ordinal)
                 && metrics.Contains("schema_version{", StringComparison.Ordinal);
@@ -45,7 +45,7 @@ public sealed class MonitoringExampleTests
                 string series = string.Concat(Found(metrics, $"(?m)^({name}[{{ ].*)"));
                 Assert.True(series.Length > 0, $"the node has no {name}");
 
-                // It only leaves nodes out of a result, and gives it no label.
+                // This metric only filters nodes out of a result, and adds no label to it.
                 if (name == "dengine_is_removed") continue;
                 foreach (string label in Found(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
                     Assert.Contains($"{label}=", series, StringComparison.Ordinal);

@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Metrics;
 
-/// <summary>A test that needs Prometheus' own checker: skipped, with a line that says so, where that is missing.</summary>
+/// <summary>A test that needs Prometheus' promtool, and is skipped with a reason if that is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class PromtoolFactAttribute : FactAttribute
 {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Metrics;
 
-/// <summary>The lines for slow and large requests.</summary>
+/// <summary>The log lines for slow and large requests.</summary>
 public sealed class RequestLogTests
 {
     [Theory]

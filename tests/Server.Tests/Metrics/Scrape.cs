@@ -9,7 +9,7 @@ internal sealed record Scrape(string Text)
 
     public static async Task<Scrape> OfAsync(string address) => new(await Http.GetStringAsync(new Uri($"http://{address}/metrics")));
 
-    /// <summary>A request is counted a moment after its caller has the answer.</summary>
+    /// <summary>Waits until the sum has the expected value, because a request is counted shortly after its caller has the response.</summary>
     public static async Task UntilAsync(string address, double expected, string name, params string[] labels)
     {
         Scrape last = new("");
@@ -18,7 +18,7 @@ internal sealed record Scrape(string Text)
             () => $"{name} with {string.Join(' ', labels)} is not {expected}:\n{string.Join('\n', last.LinesOf(name))}");
     }
 
-    /// <summary>Of the series that have all these labels, each given as <c>name=value</c>.</summary>
+    /// <summary>Sums the series that have all these labels, each given as <c>name=value</c>.</summary>
     public double Sum(string name, params string[] labels) => LinesOf(name)
         .Where(line => labels.All(label => line.Contains($"{label.Replace("=", "=\"", StringComparison.Ordinal)}\"", StringComparison.Ordinal)))
         .Sum(line => double.Parse(line[(line.LastIndexOf(' ') + 1)..].Replace("+Inf", "Infinity", StringComparison.Ordinal), CultureInfo.InvariantCulture));

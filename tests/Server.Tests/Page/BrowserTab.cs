@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace DEngine.Server.Tests.Page;
 
-/// <summary>The live page in the machine's Chromium. At its end there must have been no script error, no breach of the policy, no write and no outside request.</summary>
+/// <summary>The web UI in Chromium. Disposal asserts that there was no script error, CSP violation, write or external request.</summary>
 internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage page) : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _faults = new();
@@ -40,7 +40,7 @@ internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage pag
     public Task ShowsAsync(string selector, string text) => Assertions.Expect(page.Locator($"{selector}:visible"))
         .ToContainTextAsync(text, new() { Timeout = (float)RealCluster.Patience.TotalMilliseconds });
 
-    /// <summary>By the keyboard.</summary>
+    /// <summary>Follows a link with the keyboard.</summary>
     public Task FollowAsync(string link) => page.GetByRole(AriaRole.Link, new() { Name = link }).First.PressAsync("Enter");
 
     public async Task LogInAsync(string user, string password)

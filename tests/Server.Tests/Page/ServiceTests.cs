@@ -6,7 +6,7 @@ using static DEngine.Server.Tests.CommandLine.Till;
 
 namespace DEngine.Server.Tests.Page;
 
-/// <summary>The page's view of services.</summary>
+/// <summary>The web UI's view of services.</summary>
 public sealed class ServiceTests
 {
     private const string Markup = "<img src=x onerror=alert(1)>";

@@ -4,12 +4,12 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>What has happened on the disk when a client is told that its write is done, by the system calls of a real node.</summary>
+/// <summary>Checks, from a real node's system calls, what has reached the disk when a write is acknowledged to the client.</summary>
 public sealed class AcknowledgementTests
 {
     private const string Value = "a value that is looked for";
 
-    /// <summary>Records written and synced, then the commit that speaks of them written and synced, then the answer.</summary>
+    /// <summary>The records are written and synced, then the commit that covers them is written and synced, and then the response is sent.</summary>
     [StraceFact]
     [Trait("Size", "Long")]
     public async Task A_log_on_FASTER_has_synced_the_entry_and_the_commit_before_the_client_hears()
@@ -95,7 +95,7 @@ public sealed class AcknowledgementTests
             }
             catch (HttpRequestException error) when (error.InnerException is SocketException && DateTime.UtcNow < deadline)
             {
-                // It does not listen yet.
+                // The node is not listening yet.
             }
 
             Assert.True(DateTime.UtcNow < deadline, "the node took no write");

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>A data directory and the processes on it: one at a time, of one node of one cluster, and there as long as the node runs (Z8, Z9).</summary>
+/// <summary>A data directory is used by one process at a time, belongs to one node of one cluster, and must exist while it runs (Z8, Z9).</summary>
 public sealed class DirectoryTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public sealed class DirectoryTests
         Assert.Contains($"The data directory {cluster.DataOf(1)} is in use", second.Said, StringComparison.Ordinal);
         await cluster.PutAsync("k", "v");
 
-        // Nor can it be emptied.
+        // A directory that is in use cannot be reset either.
         Session reset = await Session.Run("reset", "--config", config, "--yes");
         Assert.Equal(2, reset.ExitCode);
         Assert.Contains("is in use", reset.Error, StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class DirectoryTests
         await cluster.PutAsync("k", "v");
         string data = cluster.DataOf(1);
 
-        // The node must not look between the steps.
+        // The node must not check its directory between these steps.
         await cluster[1].SignalAsync("STOP");
         Directory.Move(data, data + "-aside");
         if (isDeleted) Directory.Delete(data + "-aside", recursive: true);
@@ -147,7 +147,7 @@ public sealed class DirectoryTests
     private static string LineWith(RealNode node, string text) =>
         Assert.Single(node.Said.Split('\n'), line => line.Contains(text, StringComparison.Ordinal));
 
-    /// <summary>As people do it.</summary>
+    /// <summary>Copies with <c>cp -r</c>, as an operator would.</summary>
     internal static void CopyDirectory(string from, string to)
     {
         using Process copy = Process.Start("cp", ["-r", from, to]);

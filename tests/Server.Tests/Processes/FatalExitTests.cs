@@ -4,7 +4,7 @@ namespace DEngine.Server.Tests.Processes;
 
 public sealed class FatalExitTests
 {
-    /// <summary>Makes this program run a node, then block the thread pool and throw as soon as the file that is named next exists.</summary>
+    /// <summary>Makes this program run a node, then block the thread pool and throw once the file in the next argument exists.</summary>
     public const string Verb = "hang-beside-node";
 
     [Fact]

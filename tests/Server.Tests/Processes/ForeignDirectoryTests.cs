@@ -4,8 +4,8 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>
-/// A node comes back on a directory that is not the member's: of another node, of another history, an older image of its own. It harms no other node, says what
-/// is wrong and what to type; and what is typed puts it right (docs/operating/recovery.md).
+/// A node restarts on the wrong directory: another node's, one of another lineage, or a stale copy of its own. It harms no other node, and reports
+/// the problem and the command to run. That command repairs it (docs/operating/recovery.md).
 /// </summary>
 [Trait("Size", "Long")]
 public sealed class ForeignDirectoryTests : IDisposable
@@ -39,7 +39,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Assert.Equal(2, await cluster[3].WaitForExitAsync());
         Assert.Contains("belongs to node 2 of cluster", cluster[3].Said, StringComparison.Ordinal);
 
-        // Empty, it is not the voter that acknowledged the second write.
+        // With an empty directory, node 3 is not the voter that acknowledged the second write.
         await ResetAsync(cluster, 3);
         await NoLeaderAsync(cluster, 2, 3);
         cluster.Start(1);
@@ -201,7 +201,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Assert.Contains($"dengine replace {node}", cluster.LogOf(node), StringComparison.Ordinal);
         await DoesNotServeAsync(cluster, node);
 
-        // It has forgotten what it had acknowledged, so it makes no majority with the leader.
+        // The node has lost entries that it acknowledged, so it must not form a majority with the leader.
         int leader = await cluster.LeaderAsync(), third = 6 - leader - node;
         await cluster[third].SignalAsync("STOP");
         Assert.NotEqual(0, (await Session.Run("put", "y", "1", "--endpoints", cluster.Addresses[leader - 1], "--timeout", "2")).ExitCode);
@@ -243,14 +243,14 @@ public sealed class ForeignDirectoryTests : IDisposable
         Assert.Equal("backup", await GetAsync(cluster, "x"));
     }
 
-    /// <summary>A new disk, and a file that lists this node only: it forms a cluster by itself. Then the file is put right.</summary>
+    /// <summary>With a new disk and a configuration that lists only itself, the node forms its own cluster. Then the file is corrected.</summary>
     [Fact]
     public async Task A_node_that_has_formed_a_cluster_by_itself_serves_nothing_beside_the_cluster_of_the_others()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "theirs");
 
-        // A leader that reached it first would keep it from forming a cluster.
+        // A leader that reached the node first would keep it from forming a cluster.
         for (int node = 1; node <= 3; node++) Assert.Equal(0, await cluster[node].TerminateAsync());
         Directory.Delete(cluster.DataOf(1), recursive: true);
         string only = $$"""cluster.initial_cluster=[{ id = 1, address = "{{cluster.Addresses[0]}}" }]""";
@@ -333,7 +333,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         return read.Out.Trim();
     }
 
-    /// <summary>The same of a node that does not count: it goes on refusing.</summary>
+    /// <summary>Asserts that a linearizable read at this node keeps failing, because the node does not count as a member.</summary>
     private static async Task DoesNotServeAsync(RealCluster cluster, int node) =>
         Assert.NotEqual(0, (await Session.Run("get", "x", "--endpoints", cluster.Addresses[node - 1], "--timeout", "3")).ExitCode);
 
@@ -344,7 +344,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         cluster.Start(node);
     }
 
-    /// <summary>At once: the leader waits until it has heard of the new directory.</summary>
+    /// <summary>Runs <c>replace</c> immediately. The leader itself waits until it has learned of the new directory.</summary>
     private static async Task ReplaceAsync(RealCluster cluster, int node)
     {
         Session replaced = await cluster.Run("replace", $"{node}");
@@ -366,7 +366,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Move(aside, cluster.DataOf(other));
     }
 
-    /// <summary>Several election timeouts pass, and no node leads.</summary>
+    /// <summary>Waits for several election timeouts, and asserts that none of the nodes became leader.</summary>
     private static async Task NoLeaderAsync(RealCluster cluster, params int[] nodes)
     {
         await cluster.OutlastElectionsAsync(nodes);

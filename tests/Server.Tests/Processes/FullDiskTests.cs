@@ -10,7 +10,7 @@ public sealed class FullDiskTests : IDisposable
 {
     private const int ValueBytes = 50_000;
 
-    /// <summary>What snapshots leave free for the log.</summary>
+    /// <summary>The space that snapshots leave free for the log.</summary>
     private const int ReserveBytes = 8 << 20;
 
     private const string Snapshots = """
@@ -93,7 +93,7 @@ public sealed class FullDiskTests : IDisposable
         cluster.Start(1, disk.Around());
         await cluster.LeaderAsync();
 
-        // Twice as much as the disk holds, over a state of a few megabytes. Whatever is refused is refused at once, and the node makes room by itself.
+        // Writes twice as much as the disk holds, over a state of a few megabytes. Any rejection is immediate, and the node frees space by itself.
         using StringContent body = new($$"""{"key":"k","value":"{{new string('v', 900_000)}}"}""", Encoding.UTF8);
         DateTime deadline = DateTime.UtcNow + (2 * RealCluster.Patience);
         for (int written = 0; written < 220;)
@@ -119,8 +119,9 @@ public sealed class FullDiskTests : IDisposable
         cluster.Start(3, disk.Around(runsTwice: true));
         await cluster.LeaderAsync();
 
-        // It stands still while the others write more than they keep in their logs. When it starts again its log has room; a snapshot, of 2.5 MB at least,
-        // has none. It must start again: on connections that live on it would be sent up to 16 MB of log, whatever the leader has dropped meanwhile.
+        // Node 3 is paused while the others write more than they keep in their logs. After its restart there is space for its log, but not for a
+        // snapshot of at least 2.5 MB. The restart is needed, because on a surviving connection it would be sent up to 16 MB of log, whatever the
+        // leader has dropped meanwhile.
         await cluster[3].SignalChildAsync("STOP");
         await cluster.LeaderAsync(other: 3);
         List<int> acknowledged = [];
@@ -131,7 +132,7 @@ public sealed class FullDiskTests : IDisposable
         await cluster[3].SignalChildAsync("KILL");
         await Waiting.UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "Not enough disk space for the leader's snapshot")));
 
-        // It may have written a small one of its own, which is how a full disk gets room again.
+        // Node 3 may have written a small snapshot of its own, which is how a full disk gets free space again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
         string said = "";
         await Waiting.UntilAsync(
@@ -162,7 +163,7 @@ public sealed class FullDiskTests : IDisposable
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>The write on which the disk became full may be there or not; nothing else is ever answered.</summary>
+    /// <summary>Writes until a put gets the wanted status. Only 507 and, for the write that fills the disk, 504 are allowed as errors.</summary>
     private async Task<(HttpStatusCode Status, string Body)> PutUntilAsync(RealCluster cluster, List<int> acknowledged, HttpStatusCode wanted)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
@@ -177,7 +178,7 @@ public sealed class FullDiskTests : IDisposable
         throw new TimeoutException($"no write was answered {wanted}");
     }
 
-    /// <summary>503 also while no process listens there.</summary>
+    /// <summary>Returns the status of a GET, or 503 if no process is listening.</summary>
     private async Task<HttpStatusCode> StatusAsync(RealCluster cluster, string path)
     {
         try

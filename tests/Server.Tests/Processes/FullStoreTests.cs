@@ -130,7 +130,7 @@ public sealed class FullStoreTests : IDisposable
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("page_bytes").GetInt64() > 20 << 20);
         long deleted = (await MustAsync(cluster, "delete", new { prefix = "k" })).GetProperty("revision").GetInt64();
 
-        // Before the compaction there is nothing to give up.
+        // Before the compaction, defrag has nothing to free.
         Assert.Equal(0, (await cluster.Run("defrag")).ExitCode);
         Assert.Equal(0, (await cluster.Run("get", "k7", "--revision", $"{deleted - 1}")).ExitCode);
 
@@ -162,7 +162,7 @@ public sealed class FullStoreTests : IDisposable
 
     private static Uri UriOf(RealCluster cluster, int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
 
-    /// <summary>No page is emptied whole, so only cleaning gives the room back.</summary>
+    /// <summary>No page becomes completely empty, so only page cleaning frees the space.</summary>
     private async Task DeleteEverySecondKeyAndWriteAsync(RealCluster cluster, int count)
     {
         for (int i = 0; i < count; i += 2) await MustAsync(cluster, "delete", new { key = $"k{i}" });
@@ -170,22 +170,22 @@ public sealed class FullStoreTests : IDisposable
         for (int i = 1; i < count; i += 2) Assert.Contains(Value, await _http.GetStringAsync(UriOf(cluster, 1, $"get?key=k{i}")), StringComparison.Ordinal);
     }
 
-    /// <summary>Each put is repeated while it is refused.</summary>
+    /// <summary>Writes new keys, and retries each put while it is rejected.</summary>
     private async Task PutAsync(RealCluster cluster, int count)
     {
         for (int i = 0; i < count; i++)
             await RealCluster.UntilAsync(async () => (await PostAsync(cluster, 1, "put", new { key = $"new{i}", value = Value })).Status == HttpStatusCode.OK);
     }
 
-    /// <summary>Writes on meanwhile, because a last snapshot may have made room for a few more keys.</summary>
+    /// <summary>Waits for the alarm and keeps writing, because a last snapshot may have freed space for a few more keys.</summary>
     private Task UntilAlarmAsync(RealCluster cluster, int node) => RealCluster.UntilAsync(async () =>
         (await PostAsync(cluster, 1, "put", new { key = $"k-{Guid.NewGuid()}", value = Value })).Status == HttpStatusCode.InsufficientStorage && await HasAlarmAsync(cluster, node));
 
     private Task<int> FillAsync(RealCluster cluster, string? lease = null) =>
         FillAsync(cluster, i => ("put", lease is null ? new { key = $"k{i}", value = Value } : new { key = $"k{i}", value = Value, lease }));
 
-    /// <summary>Writes until one write has been refused twenty times in a row, for the first refusals end when a snapshot has made room.</summary>
-    /// <returns>How many were written.</returns>
+    /// <summary>Writes until one write is rejected twenty times in a row, because the first rejections end when a snapshot frees space.</summary>
+    /// <returns>The number of successful writes.</returns>
     private async Task<int> FillAsync(RealCluster cluster, Func<int, (string Path, object Body)> write)
     {
         int count = 0;

@@ -39,7 +39,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             attacks.Add(SendAsync(target, Hello("another cluster")));
         }
 
-        // Acknowledged while all of that is going on.
+        // Writes are acknowledged while the garbage is being sent.
         for (int i = 0; i < 20; i++) Assert.Equal(0, (await cluster.Run("put", $"k{i}", "v")).ExitCode);
         await Task.WhenAll(attacks).WaitAsync(RealCluster.Patience);
         for (int node = 1; node <= 3; node++)
@@ -105,7 +105,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             await stranger.UntilSaidAsync("rejected this node");
             await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
 
-            // The cluster takes writes through several more attempts.
+            // The cluster accepts writes during several more connection attempts.
             int refused = toFirst.Pipes.Count;
             await Waiting.UntilAsync(async () =>
             {
@@ -149,7 +149,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
         return buffer.WrittenSpan[..50].ToArray();
     }
 
-    /// <summary>The header's checksum is good, so that only the length is outrageous.</summary>
+    /// <summary>Builds a frame whose header checksum is valid, so that only the length is wrong.</summary>
     private static byte[] FrameOf4Gigabytes()
     {
         byte[] frame = new byte[FrameFormat.OverheadBytes];
@@ -171,16 +171,16 @@ public sealed class GarbageTests(ITestOutputHelper output)
             byte[] answer = new byte[4096];
             while (await socket.ReceiveAsync(answer) > 0)
             {
-                // Until the node closes.
+                // Reads until the node closes the connection.
             }
         }
         catch (SocketException)
         {
-            // The node has closed already, which is as good.
+            // The node has already closed the connection, which is fine too.
         }
     }
 
-    /// <summary>What the node answers to a body that is sent without asking whether it is welcome.</summary>
+    /// <summary>Sends a body without <c>Expect: 100-continue</c>, and returns the node's response.</summary>
     private static async Task<string> PostAsync(IPEndPoint target, int bodyBytes, bool isChunked)
     {
         const int ChunkBytes = 1 << 16;

@@ -73,7 +73,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>As a node has them once a read has shown that it is up to date.</summary>
+    /// <summary>Returns the members as a node sees them, once a read has shown that it is up to date.</summary>
     private static async Task<string> MembersAsync(RealCluster cluster, int node)
     {
         Assert.Equal(0, (await Session.Run("get", "first", "--endpoints", cluster.Addresses[node - 1], "--wait", "--timeout", "60")).ExitCode);

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>Real nodes whose newest file of the log is gone or cut short while they are down (D10).</summary>
+/// <summary>Real nodes whose newest log segment is deleted or truncated while they are down (D10).</summary>
 [Trait("Size", "Long")]
 public sealed class LostPartTests
 {
@@ -48,7 +48,7 @@ public sealed class LostPartTests
         await Waiting.UntilAsync(() => cluster.HasLogged(victim, CannotBeRead), () => cluster.LogOf(victim));
         await Waiting.UntilAsync(() => cluster.HasLogged(victim, "votes and counts toward a quorum again"), () => cluster.LogOf(victim));
 
-        // It is one of two that are left now, so what it lost must be back.
+        // The repaired node is now one of only two, so the entries that it lost must be back.
         int other = 6 - victim - leader;
         await cluster[other].KillAsync();
         await cluster.LeaderAsync();

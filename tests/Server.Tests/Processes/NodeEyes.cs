@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>Looks at single nodes over HTTP.</summary>
+/// <summary>Inspects individual nodes over HTTP.</summary>
 internal sealed class NodeEyes(RealCluster cluster) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
@@ -24,7 +24,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
             }
             catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
             {
-                // It does not listen yet, or stands still.
+                // The node is not listening yet, or is paused.
                 last = error.Message;
             }
 
@@ -35,7 +35,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
         throw new FindingException($"node {node} is not ready after {RealCluster.Patience.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Said}");
     }
 
-    /// <summary>Every key that begins so, as one node answers for the cluster.</summary>
+    /// <summary>Returns every key with the prefix, as read through one node.</summary>
     public async Task<IReadOnlyDictionary<string, string>> ScanAsync(int node, string prefix)
     {
         Dictionary<string, string> found = new(StringComparer.Ordinal);
@@ -53,7 +53,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
         }
     }
 
-    /// <summary>Waits until all nodes have applied the same, and compares their digests; null: they are equal.</summary>
+    /// <summary>Waits until all nodes have the same applied index, and compares their digests. Returns null if they are equal.</summary>
     public async Task<string?> FindDifferenceAsync()
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
@@ -74,7 +74,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
         }
     }
 
-    /// <summary>A node that has just started may find no leader yet.</summary>
+    /// <summary>Retries a failed GET, because a node that has just started may not know a leader yet.</summary>
     private async Task<string> GetAsync(int node, string path)
     {
         for (int attempt = 0; ; attempt++)

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Nodes as processes, on free ports and in a temporary directory.</summary>
 /// <param name="settings">More lines of every node's configuration. Unless they set the election timeouts, the cluster keeps its leader on a busy machine.</param>
-/// <param name="nodes">How many.</param>
+/// <param name="nodes">The number of nodes.</param>
 internal sealed class RealCluster(string settings = "", int nodes = 3) : IDisposable
 {
     public static readonly TimeSpan Patience = Waiting.Limit;
@@ -22,7 +22,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         lease_duration_ms = 200
         """;
 
-    /// <summary>The product's own timeouts, for tests of how a cluster fares with them. It may stand before or after other settings.</summary>
+    /// <summary>The product's default timeouts, for tests of how a cluster behaves with them. It may come before or after other settings.</summary>
     public const string DefaultTimeouts = "\n[raft.election]\n";
 
     private const int QuickTimeoutMaxMs = 800;
@@ -50,22 +50,22 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
 
     public string Endpoints => string.Join(',', Addresses);
 
-    /// <summary>The node that begins alone; each other one lists it, and itself as a learner. Null: all list all as voters.</summary>
+    /// <summary>The node that starts alone. Each other node lists it, and itself as a learner. If null, all nodes start as voters.</summary>
     public int? Founder { get; set; }
 
     /// <summary>The status of the learners that start from now on.</summary>
     public string LearnerStatus { get; set; } = "promotable";
 
-    /// <summary>The one node with <see cref="Quick"/> timeouts among nodes with very long ones. Null: the settings decide.</summary>
+    /// <summary>The one node with <see cref="Quick"/> timeouts among nodes with very long ones, or null if the settings decide.</summary>
     public int? Impatient { get; private init; }
 
-    /// <summary>Completes when the key "first" has been written.</summary>
+    /// <summary>Starts a cluster, and completes when the key "first" has been written.</summary>
     public static Task<RealCluster> StartAsync(int nodes, string settings = "", params string[] around) =>
         new RealCluster(settings, nodes).StartAllAsync(leader: null, around);
 
     /// <summary>
-    /// The same with a chosen leader, which stays for 15 s without a majority. Only the <see cref="Impatient"/> follower campaigns within seconds, and the others
-    /// refuse it.
+    /// Starts a cluster with a chosen leader, which keeps leading for 15 s without a majority. Only the <see cref="Impatient"/> follower campaigns
+    /// within seconds, and the others reject it.
     /// </summary>
     public static Task<RealCluster> StartSteadyAsync(int nodes, int leader, params string[] around) =>
         new RealCluster("", nodes) { Impatient = leader == nodes ? 1 : nodes }.StartAllAsync(leader, around);
@@ -75,7 +75,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>The data directory of a node.</summary>
     public string DataOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
 
-    /// <summary>Writes a node's configuration; its path, without its suffix.</summary>
+    /// <summary>Writes a node's configuration, and returns its path without the extension.</summary>
     public string Configure(int node)
     {
         string config = Path.Combine(_directory.FullName, $"n{node}");
@@ -94,8 +94,8 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         return config;
     }
 
-    /// <param name="node">Its number.</param>
-    /// <param name="around">A program that runs it, with its arguments.</param>
+    /// <param name="node">The node id.</param>
+    /// <param name="around">A wrapper program that runs the node, with its arguments.</param>
     public void Start(int node, params string[] around)
     {
         string config = Configure(node);
@@ -103,7 +103,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         _nodes[node - 1] = new RealNode(config, around);
     }
 
-    /// <summary>The same with the server of another release.</summary>
+    /// <summary>Starts a node with the binary of another release.</summary>
     public void StartOther(int node, string program)
     {
         _nodes[node - 1]?.Dispose();
@@ -112,7 +112,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
 
     public RealNode this[int node] => _nodes[node - 1]!;
 
-    /// <summary>The same, made already: for something to be mounted there.</summary>
+    /// <summary>Creates a node's data directory, so that something can be mounted there.</summary>
     public string MakeDataOf(int node) => Directory.CreateDirectory(DataOf(node)).FullName;
 
     public string LogOf(int node) => File.ReadAllText(PathOfLog(node));
@@ -128,7 +128,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public Task<Session> RunWith(byte[]? input, params string[] arguments) =>
         Session.RunWith([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{Patience.TotalSeconds}"], endpoints: null, input: input);
 
-    /// <summary>Writes, and writes again while the outcome is unknown: a busy machine may take longer than a node waits.</summary>
+    /// <summary>Writes a key, and retries while the outcome is unknown, because a busy machine may take longer than a node waits.</summary>
     public async Task PutAsync(string key, string value)
     {
         DateTime deadline = DateTime.UtcNow + Patience;
@@ -138,7 +138,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         Assert.Equal((0, ""), (put.ExitCode, put.Error));
     }
 
-    /// <summary>As the nodes that answer see it, other than the one that is known to be gone.</summary>
+    /// <summary>Waits until the responding nodes report a leader that is not <paramref name="other"/>, and returns it.</summary>
     public async Task<int> LeaderAsync(int? other = null)
     {
         int? leader = null;
@@ -149,19 +149,19 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
             && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } known ? known.GetProperty("id").GetInt32() : null;
     }
 
-    /// <summary>What a node answers to <c>GET /cluster</c>.</summary>
+    /// <summary>Returns a node's response to <c>GET /cluster</c>.</summary>
     public async Task<JsonElement> ViewOfAsync(int node)
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         return JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{Addresses[node - 1]}/cluster"))).RootElement;
     }
 
-    /// <summary>The term stays as long as no election takes place.</summary>
+    /// <summary>Returns a node's term, which stays the same as long as there is no election.</summary>
     public async Task<long> TermOfAsync(int node) => (await ViewOfAsync(node)).GetProperty("term").GetInt64();
 
     /// <summary>
-    /// Completes when the election timer of each of these nodes has run out five times. Each round lasts one timeout, and ends when the nodes' event loops have
-    /// answered. So a slow machine makes the rounds longer, and never fewer.
+    /// Completes when the election timer of each of these nodes has expired five times. Each round lasts one timeout, and ends when the nodes' event
+    /// loops have responded. So a slow machine makes the rounds longer, and never fewer.
     /// </summary>
     public async Task OutlastElectionsAsync(params int[] running)
     {
@@ -185,7 +185,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     {
         if (Impatient is not null) return Impatient == node ? Quick : Slow;
 
-        // A lone node cannot lose its lead, and it would wait out a long timeout at each restart.
+        // A single node cannot lose leadership, and it would wait out a long timeout at each restart.
         return nodes == 1 || settings.Contains("election", StringComparison.Ordinal) ? settings : $"{settings}\n{Steady}";
     }
 

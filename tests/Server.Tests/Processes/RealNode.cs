@@ -6,29 +6,29 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>
-/// One <c>dengine start</c> as a real process; ended by its own id, never by name. A test that wants it to end by itself says so by <see cref="WaitForExitAsync"/>.
-/// Any other such end fails the test.
+/// One <c>dengine start</c> as a real process, which is killed by its id and never by name. A test that expects it to exit by itself calls
+/// <see cref="WaitForExitAsync"/>. Any other unrequested exit fails the test.
 /// </summary>
 internal sealed class RealNode : IDisposable
 {
-    /// <summary><c>.ci/test.sh</c> may name the published server, which starts in half the time; otherwise it is the one built beside the tests.</summary>
+    /// <summary>The published server if <c>.ci/test.sh</c> names one, which starts in half the time, or else the one built with the tests.</summary>
     public static readonly string Executable =
         Environment.GetEnvironmentVariable("DENGINE_PROGRAM") is { Length: > 0 } published ? published : Path.Combine(AppContext.BaseDirectory, "dengine");
 
-    /// <summary>It was compiled with Native AOT, and so has no assembly beside it.</summary>
+    /// <summary>Whether the server was compiled with Native AOT, and so has no assembly next to it.</summary>
     public static readonly bool IsNative = !File.Exists($"{Executable}.dll");
 
     private readonly Process _process;
     private readonly StringBuilder _said = new();
 
-    /// <summary>The test has sent a signal that ends the process.</summary>
+    /// <summary>Whether the test has sent a signal that ends the process.</summary>
     private bool _isSignalled;
     private bool _isEndAwaited;
     private bool _isDisposed;
     private int? _unaskedExitCode;
 
-    /// <param name="config">Of the node.</param>
-    /// <param name="around">A program that runs the node, and its arguments; none: the node is the process itself.</param>
+    /// <param name="config">The path of the node's configuration.</param>
+    /// <param name="around">A wrapper program that runs the node, and its arguments. If empty, the node is run directly.</param>
     public RealNode(string config, params string[] around)
         : this([.. around, Executable, "start", $"CONFIG_PATH={config}"], environment: null)
     {
@@ -52,14 +52,14 @@ internal sealed class RealNode : IDisposable
         NodeWatch.Add(name, () => Said, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 
-    /// <summary>The same with settings that override the configuration's, such as <c>cluster.node_id=2</c>, and a variable of the environment.</summary>
+    /// <summary>Starts a node with an environment variable, and settings that override the configuration, such as <c>cluster.node_id=2</c>.</summary>
     public static RealNode Override(string config, string[] settings, (string Name, string Value)? environment = null) =>
         new([Executable, "start", $"CONFIG_PATH={config}", .. settings], environment);
 
-    /// <summary>Another program, with its arguments.</summary>
+    /// <summary>Runs another program, with its arguments.</summary>
     public static RealNode Run(params string[] command) => new(command, environment: null);
 
-    /// <summary>Of the process.</summary>
+    /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
     public string Said
@@ -72,10 +72,10 @@ internal sealed class RealNode : IDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>A line comes some time after what it tells of. The log file has the lines of earlier runs too; the output of a process has not.</summary>
+    /// <summary>Waits for text in the output, which lags the event it reports. Unlike the log file, it has no lines of earlier runs.</summary>
     public Task UntilSaidAsync(string text) => Waiting.UntilAsync(() => Said.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Said}");
 
-    /// <summary>As kill -9 does.</summary>
+    /// <summary>Kills the process, as kill -9 does.</summary>
     public async Task KillAsync()
     {
         OnEnding();
@@ -83,21 +83,21 @@ internal sealed class RealNode : IDisposable
         await _process.WaitForExitAsync();
     }
 
-    /// <summary>As kill does; the exit code.</summary>
+    /// <summary>Sends SIGTERM, and returns the exit code.</summary>
     public async Task<int> TerminateAsync()
     {
         await SignalAsync("TERM");
         return await ExitCodeAsync();
     }
 
-    /// <summary>The same, for a node that another program runs and that ends with it.</summary>
+    /// <summary>Sends SIGTERM to a node that runs under a wrapper program, which exits with it, and returns the exit code.</summary>
     public async Task<int> TerminateTracedAsync()
     {
         await SignalChildAsync("TERM");
         return await ExitCodeAsync();
     }
 
-    /// <summary>To a node that another program runs.</summary>
+    /// <summary>Sends a signal to a node that runs under a wrapper program.</summary>
     public async Task SignalChildAsync(string name)
     {
         if (name is "TERM" or "INT" or "KILL") OnEnding();
@@ -107,14 +107,14 @@ internal sealed class RealNode : IDisposable
         Assert.Equal(0, kill.ExitCode);
     }
 
-    /// <summary>Ends by itself, or because of a signal; the exit code.</summary>
+    /// <summary>Waits until the process exits, by itself or because of a signal, and returns the exit code.</summary>
     public Task<int> WaitForExitAsync()
     {
         _isEndAwaited = true;
         return ExitCodeAsync();
     }
 
-    /// <summary>STOP: it stands still with its connections open; CONT: it goes on.</summary>
+    /// <summary>Sends a signal. STOP pauses the process with its connections open, and CONT resumes it.</summary>
     public async Task SignalAsync(string name)
     {
         if (name is "TERM" or "INT" or "KILL") OnEnding();
@@ -122,14 +122,14 @@ internal sealed class RealNode : IDisposable
         await kill.WaitForExitAsync();
         Assert.Equal(0, kill.ExitCode);
 
-        // The process stops only when its first thread gets a core. Until then the others go on answering.
+        // The process stops only when its first thread gets a core. Until then the other threads keep responding.
         if (name == "STOP" && OperatingSystem.IsLinux()) await Waiting.UntilAsync(HasStoppedAsync);
 
         async Task<bool> HasStoppedAsync() =>
             _process.HasExited || (await File.ReadAllTextAsync($"/proc/{_process.Id}/status")).Contains("State:\tT", StringComparison.Ordinal);
     }
 
-    /// <summary>The most memory it has had, in bytes; null where the system does not say.</summary>
+    /// <summary>The peak resident memory in bytes, or null if the system does not report it.</summary>
     public long? PeakMemory
     {
         get
@@ -141,10 +141,10 @@ internal sealed class RealNode : IDisposable
         }
     }
 
-    /// <summary>Open files and connections.</summary>
+    /// <summary>The number of open files and connections.</summary>
     public int Descriptors => Directory.GetFileSystemEntries($"/proc/{_process.Id}/fd").Length;
 
-    /// <summary>Lets <see cref="PeakMemory"/> begin anew; the memory that it has now.</summary>
+    /// <summary>Resets <see cref="PeakMemory"/>, and returns the current resident memory.</summary>
     public long ResetPeakMemory()
     {
         File.WriteAllText($"/proc/{_process.Id}/clear_refs", "5");
@@ -172,7 +172,7 @@ internal sealed class RealNode : IDisposable
         _isSignalled = true;
     }
 
-    /// <summary>A signal explains a clean stop and the codes of INT, KILL and TERM, but no crash on the way.</summary>
+    /// <summary>Records an unrequested exit. A signal explains code 0 and the codes of INT, KILL and TERM, but not a crash in shutdown.</summary>
     private void NoteExit()
     {
         if (_isDisposed || !_process.HasExited) return;

@@ -4,7 +4,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>What is left to an operator when files, or most nodes, are gone.</summary>
+/// <summary>The recovery options of an operator when files, or most nodes, are lost.</summary>
 [Trait("Size", "Long")]
 public sealed class RescueTests
 {
@@ -94,7 +94,7 @@ public sealed class RescueTests
         foreach (string snapshot in snapshots) File.Move(snapshot, Path.Combine(aside, Path.GetFileName(snapshot)));
         await StartInVainAsync();
 
-        // The first attempt to put it back ends half-way.
+        // The first attempt to put the snapshots back leaves them truncated.
         foreach (string snapshot in snapshots) File.WriteAllBytes(snapshot, File.ReadAllBytes(Path.Combine(aside, Path.GetFileName(snapshot)))[..100]);
         await StartInVainAsync();
         foreach (string snapshot in snapshots) File.Move(Path.Combine(aside, Path.GetFileName(snapshot)), snapshot, overwrite: true);
@@ -130,7 +130,7 @@ public sealed class RescueTests
         Assert.Equal("1\n", (await cluster.Run("get", "first")).Out);
     }
 
-    /// <summary>A lone node that has stopped. Its log rests on a snapshot, and its last write is 29.</summary>
+    /// <summary>Returns a stopped single node whose log depends on a snapshot, and whose last write is the value 29.</summary>
     private static async Task<RealCluster> StartWithSnapshotAsync(string log, string state = "paged")
     {
         RealCluster cluster = await RealCluster.StartAsync(

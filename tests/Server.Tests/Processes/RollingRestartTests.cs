@@ -9,7 +9,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>The callers repeat nothing. Like every client with a list of nodes, they go to the next only with a request that the protocol says was not taken.</summary>
+/// <summary>The callers never retry. Like any client with a node list, they try the next node only if a request was certainly not accepted.</summary>
 public sealed class RollingRestartTests
 {
     private const int CallersOfAFace = 6;
@@ -160,7 +160,7 @@ public sealed class RollingRestartTests
         }
     }
 
-    /// <summary>The HTTP library repeats a call above the last of a GOAWAY by itself, and then meets the closed port.</summary>
+    /// <summary>The HTTP library itself retries a call above the last stream id of a GOAWAY, and then finds the port closed.</summary>
     private static bool WasNotTaken(Exception? error) => error is not null
         && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
             || WasNotTaken(error.InnerException));

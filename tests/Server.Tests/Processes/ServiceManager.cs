@@ -3,12 +3,12 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>Stands in for systemd: the socket at which a service of the type notify reports.</summary>
+/// <summary>Stands in for systemd's notification socket, to which a service of <c>Type=notify</c> reports.</summary>
 internal sealed class ServiceManager : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
 
-    /// <param name="isAbstract">The socket has a name and no file, as under some container engines.</param>
+    /// <param name="isAbstract">Whether the socket has a name and no file, as under some container engines.</param>
     public ServiceManager(bool isAbstract = false)
     {
         string name = $"dengine-notify-{Guid.NewGuid():N}";

@@ -18,7 +18,7 @@ public sealed class ServiceOnFullDiskTests
     [SmallDiskFact]
     public Task A_command_that_shrinks_passes_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, OfFollowers);
 
-    /// <summary>The application. Its handler has handled every event, and old events have been dropped, when the disk fills.</summary>
+    /// <summary>Runs the application. By the time the disk fills, its handler has handled every event, and old events have been dropped.</summary>
     internal static async Task<int> ServeAsync(string volume, string level, string cause)
     {
         if (cause == OfFollowers) return await ServeWithFullFollowersAsync(volume);
@@ -41,7 +41,7 @@ public sealed class ServiceOnFullDiskTests
         string filler = Path.Combine(volume, "filler");
         await File.WriteAllBytesAsync(filler, new byte[new DriveInfo(volume).AvailableFreeSpace - (2 << 20)]);
 
-        // A put that is admitted before the node has measured again waits for room, and is not refused.
+        // A put that is admitted before the node has measured the disk again waits for space, and is not rejected.
         await Waiting.UntilAsync(() => engine.Metrics.RejectsKeys);
         string?[] refusals =
         [

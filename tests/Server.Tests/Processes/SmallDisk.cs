@@ -4,31 +4,31 @@ using System.Diagnostics;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>
-/// A file system of its own, of a few megabytes and in memory, for one process: mounted where no other process sees it, and gone when the process is.
+/// A private in-memory file system of a few megabytes for one process. No other process sees the mount, and it disappears with the process.
 /// </summary>
-/// <param name="directory">Where the process finds it.</param>
+/// <param name="directory">The mount point.</param>
 /// <param name="megabytes">Its size.</param>
 internal sealed class SmallDisk(string directory, int megabytes)
 {
     private static readonly Lazy<string?> WhyMissing = new(FindWhyMissing);
 
-    /// <summary>Why there can be none here; null: there can.</summary>
+    /// <summary>The reason why this machine cannot mount a small disk, or null if it can.</summary>
     public static string? Missing => WhyMissing.Value;
 
-    /// <summary>What runs a process with this file system, for <see cref="RealNode"/>.</summary>
-    /// <param name="takenMegabytes">So much of it is taken from the beginning.</param>
-    /// <param name="runsTwice">When the process has ended it is started once more, with the file system as it is then.</param>
+    /// <summary>Returns the wrapper command that runs a process with this file system, for <see cref="RealNode"/>.</summary>
+    /// <param name="takenMegabytes">The space that is occupied from the beginning.</param>
+    /// <param name="runsTwice">Whether the process is started once more after it exits, on the file system as it is then.</param>
     public string[] Around(int takenMegabytes = 0, bool runsTwice = false)
     {
         string mount = $"mount -t tmpfs -o size={megabytes}m tmpfs \"$0\" && head -c {takenMegabytes}M /dev/zero > \"$0/filler\" || exit 1";
         return [.. Unshare, "sh", "-c", $"{mount}; {(runsTwice ? "\"$@\"; " : "")}exec \"$@\"", directory];
     }
 
-    /// <summary>The same with so many inodes.</summary>
+    /// <summary>Returns a wrapper command for a file system with this number of inodes.</summary>
     public string[] AroundWithInodes(int inodes) => [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m,nr_inodes={inodes} tmpfs \"$0\" || exit 1; exec \"$@\"", directory];
 
-    /// <summary>Takes every inode that is left.</summary>
-    /// <returns>The files that have them.</returns>
+    /// <summary>Uses up every free inode.</summary>
+    /// <returns>The files that hold those inodes.</returns>
     public List<string> TakeInodes(RealNode node)
     {
         List<string> taken = [];
@@ -47,11 +47,11 @@ internal sealed class SmallDisk(string directory, int megabytes)
         }
     }
 
-    /// <summary>The same, but another server runs first, with the same arguments, until it is ended.</summary>
+    /// <summary>Returns a wrapper command that first runs another server binary with the same arguments, until that one is stopped.</summary>
     public string[] AroundAfter(string program) =>
         [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m tmpfs \"$0\" || exit 1; '{program}' \"$2\" \"$3\"; exec \"$@\"", directory];
 
-    /// <summary>Takes all the room that is left but so much.</summary>
+    /// <summary>Fills the file system, except for the given number of bytes.</summary>
     public void Fill(RealNode node, long leftBytes)
     {
         using FileStream filler = new(FillerOf(node), FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -62,13 +62,13 @@ internal sealed class SmallDisk(string directory, int megabytes)
         }
         catch (IOException)
         {
-            // That is as much as there is.
+            // The file system is full.
         }
 
         filler.SetLength(Math.Max(0, filler.Length - leftBytes));
     }
 
-    /// <summary>Gives it all back.</summary>
+    /// <summary>Frees the space that was filled.</summary>
     public void MakeRoom(RealNode node) => File.Delete(FillerOf(node));
 
     private static string[] Unshare => Environment.IsPrivilegedProcess ? ["unshare", "--mount"] : ["unshare", "--mount", "--user", "--map-root-user"];
@@ -91,7 +91,7 @@ internal sealed class SmallDisk(string directory, int megabytes)
     }
 }
 
-/// <summary>A test with a <see cref="SmallDisk"/>: skipped, with a line that says so, where there can be none.</summary>
+/// <summary>A test that needs a <see cref="SmallDisk"/>, and is skipped with a reason if none can be mounted.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SmallDiskFactAttribute : FactAttribute
 {

@@ -27,7 +27,7 @@ public sealed class StoppedFollowerTests
         await RealCluster.UntilAsync(async () =>
             (await cluster.ViewOfAsync(leader)).GetProperty("members")[stopped - 1].GetProperty("last_heard_ms").GetInt64() > 1000);
 
-        // Only the follower itself answers an eventual read: what it says is what it has.
+        // The follower serves an eventual read itself, so the response shows what it has.
         await cluster[stopped].SignalAsync("CONT");
         for (int i = 0; i < Writes; i++)
         {
@@ -37,7 +37,7 @@ public sealed class StoppedFollowerTests
         Assert.Equal((leader, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(leader)));
     }
 
-    /// <summary>As soon as there is one.</summary>
+    /// <summary>Polls until the key has a value, and returns it, or null after the timeout.</summary>
     private static async Task<string?> ValueAsync(HttpClient http, Uri get)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;

@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>A way to keep log and state.</summary>
-/// <param name="Name">As it is written in MODE and MODES.</param>
+/// <summary>A combination of storage settings for the log and the state.</summary>
+/// <param name="Name">The name that is used in MODE and MODES.</param>
 /// <param name="Settings">Lines of every node's configuration.</param>
 internal sealed record StorageMode(string Name, string Settings)
 {
@@ -17,7 +17,7 @@ internal sealed record StorageMode(string Name, string Settings)
         state_machine = "faster"
         """;
 
-    /// <summary>FASTER's log has no MemFirst: its memory ends with the process.</summary>
+    /// <summary>FASTER's log has no MemFirst, because its memory is lost with the process.</summary>
     private const string FasterState = """
         [storage]
         state_machine = "faster"

@@ -9,7 +9,7 @@ internal static partial class Strace
 {
     private static readonly Lazy<string?> WhyMissing = new(FindWhyMissing);
 
-    /// <summary>Why it cannot be used here; null: it can.</summary>
+    /// <summary>The reason why strace cannot be used here, or null if it can.</summary>
     public static string? Missing => WhyMissing.Value;
 
     public static Process Start(string output, string calls, string program, params string[] arguments)
@@ -19,14 +19,14 @@ internal static partial class Strace
         return Process.Start(start)!;
     }
 
-    /// <summary>What follows its name: threads too, files by name, and 2,000 bytes of what is written, in hexadecimal where asked for.</summary>
+    /// <summary>Returns strace's options: follow threads, print file names, and print 2,000 bytes of each write, optionally in hexadecimal.</summary>
     public static string[] Options(string output, string calls, bool hexadecimal = false)
     {
         string[] options = ["-f", "-y", "-s", "2000", "-e", "signal=none", "-e", $"trace={calls}", "-o", output];
         return hexadecimal ? ["-xx", .. options] : options;
     }
 
-    /// <summary>Calls in the order of their ends, each whole on one line: a call that others came between is put together again.</summary>
+    /// <summary>Reads the calls in order of completion, one per line. A call that other calls interrupted in the output is reassembled.</summary>
     public static List<string> Read(string output)
     {
         var begun = new Dictionary<string, string>();

@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>A test that looks at system calls: skipped, with a line that says so, where strace is missing or may not look.</summary>
+/// <summary>A test that inspects system calls, and is skipped with a reason if strace is missing or may not trace.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class StraceFactAttribute : FactAttribute
 {

@@ -2,7 +2,7 @@ using DEngine.Server.Tests.Etcd.Admin;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>What a node tells systemd, and the probes that were written for etcd.</summary>
+/// <summary>A node's notifications to systemd, and the probes that were written for etcd.</summary>
 public sealed class SupervisionTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class SupervisionTests
         Assert.Equal("STOPPING=1", await manager.NextAsync());
     }
 
-    /// <summary>Otherwise the first node of a new cluster, and a node that waits for an operator, would be killed for a start that takes too long.</summary>
+    /// <summary>Otherwise systemd's startup timeout would kill the first node of a new cluster, and a node that waits for an operator.</summary>
     [Fact]
     public async Task A_node_without_a_majority_completes_its_start_and_is_alive_but_not_healthy()
     {

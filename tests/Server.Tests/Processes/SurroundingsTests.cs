@@ -5,7 +5,7 @@ using DEngine.Server.Tests.S3;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>The program under a supervisor, and on a machine that has little.</summary>
+/// <summary>The server under a supervisor, and on a minimal machine.</summary>
 public sealed class SurroundingsTests : IDisposable
 {
     private readonly RealCluster _cluster = new(nodes: 1);
@@ -37,7 +37,7 @@ public sealed class SurroundingsTests : IDisposable
         await RunAsync(2, "needs OpenSSL", "get", "key", "--endpoints", $"https://{_cluster.Endpoints}");
         await RunAsync(2, "needs OpenSSL", "backup", "list", "--from", $"s3://backups?endpoint={AwsEnvironment.ClosedEndpoint}");
 
-        // A client that has OpenSSL turns logins on.
+        // A client that has OpenSSL enables authentication.
         Assert.Equal("", (await _cluster.RunWith("secret\n"u8.ToArray(), "user", "add", "root")).Error);
         _ = await _cluster.Run("user", "grant-role", "root", "root");
         Assert.Equal(0, (await _cluster.Run("auth", "enable")).ExitCode);

@@ -3,21 +3,21 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>What has happened on the disk when a vote, or a request for votes, leaves a real node, by its system calls.</summary>
+/// <summary>Checks, from a real node's system calls, what has reached the disk when it sends a vote or a vote request.</summary>
 public sealed partial class VoteTests : IDisposable
 {
     private const string Calls = "pwrite64,fdatasync,sendto,sendmsg";
 
-    /// <summary>"/wal-", as every string is printed here.</summary>
+    /// <summary>"/wal-" in hexadecimal, as strace prints every string here.</summary>
     private const string LogName = @"\x2f\x77\x61\x6c\x2d";
 
     /// <summary>Kinds of messages, docs/internals/wire-format.md.</summary>
     private const int VoteRequest = 3, VoteResponse = 4;
 
-    /// <summary>Where a frame's body begins, behind lengths, checksums and kind; a vote's body is the term and whether it is granted.</summary>
+    /// <summary>Offsets in a frame. The body follows the lengths, checksums and kind. A vote's body is the term and whether it is granted.</summary>
     private const int Kind = 12, Body = 20, Granted = Body + 8;
 
-    /// <summary>Of the log's records, docs/internals/wal-format.md.</summary>
+    /// <summary>The layout of the log's records (docs/internals/wal-format.md).</summary>
     private const int RecordHeader = 48, RecordAlignment = 8, HardStateRecord = 2, FirstSegmentMark = 0x57A1 ^ 1;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-strace-");
@@ -52,7 +52,7 @@ public sealed partial class VoteTests : IDisposable
         Assert.True(requests > 0 && votes > 0, $"{requests} requests for votes and {votes} votes were seen");
     }
 
-    /// <summary>The vote of that term has been written to the log, and the log has been synced since.</summary>
+    /// <summary>Asserts that the vote of that term was written to the log, and the log was synced, before the message was sent.</summary>
     private static void AssertSynced(List<string> calls, int vote, long term)
     {
         int written = calls.FindLastIndex(vote, call => IsOfLog(call, "pwrite64") && HoldsVote(call, term));
@@ -61,7 +61,7 @@ public sealed partial class VoteTests : IDisposable
         Assert.True(written >= 0 && synced > written && synced < vote, $"vote of term {term} in call {vote}, written {written}, synced {synced}:\n{story}");
     }
 
-    /// <summary>Whether what is written has a record of a vote in a term (docs/internals/wal-format.md).</summary>
+    /// <summary>Whether the written bytes contain the record of a vote in this term (docs/internals/wal-format.md).</summary>
     private static bool HoldsVote(string call, long term)
     {
         byte[] bytes = [.. Hexadecimal().Matches(call[call.IndexOf(',', StringComparison.Ordinal)..]).SelectMany(text => BytesOf(text))];
@@ -79,7 +79,7 @@ public sealed partial class VoteTests : IDisposable
     private static bool IsOfLog(string call, string name) =>
         call.StartsWith(name + "(", StringComparison.Ordinal) && call[..call.IndexOf('>', StringComparison.Ordinal)].Contains(LogName, StringComparison.Ordinal);
 
-    /// <summary>Whole frames between peers that a call sends; none where it is another call, or sends something else.</summary>
+    /// <summary>Returns the complete peer frames that a system call sends. There are none if it is not a send, or sends something else.</summary>
     private static IEnumerable<byte[]> Frames(string call)
     {
         if (!call.StartsWith("send", StringComparison.Ordinal)) yield break;

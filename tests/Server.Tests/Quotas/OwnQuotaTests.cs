@@ -8,7 +8,7 @@ using DEngine.Server.Tests.Faces;
 
 namespace DEngine.Server.Tests.Quotas;
 
-/// <summary>What its own quota costs the user app, and what the operator sees of that.</summary>
+/// <summary>How its own quota affects the user app, and how the operator sees that in the metrics.</summary>
 public sealed class OwnQuotaTests
 {
     private static readonly Quota OneRequestASecond = new(QuotaKind.User, "app") { RequestsPerSecond = 1 };
@@ -28,7 +28,7 @@ public sealed class OwnQuotaTests
             Assert.All([taken, past], result => Assert.Equal($"job {i}", Assert.Single(result.Responses[0].Entries).ValueText));
         }
 
-        // A native client repeats a refused read in silence, and gives the values up when its time is over.
+        // A native client silently retries a rejected read, and gives up on the values when its timeout expires.
         Assert.Empty(ErrorsOf(cluster));
     });
 
@@ -41,7 +41,7 @@ public sealed class OwnQuotaTests
             IKeyValueClient app = cluster.Connect(face, user: "app");
             List<Task> refused = [app.PutAsync("own/keys/k", "v").AsTask(), app.PutAsync("own/bytes/k", "v").AsTask()];
 
-            // The embedding application is no user.
+            // The embedding application is not a user, so the lease quota does not apply to it.
             if (face != Face.Embedded) refused.Add(app.GrantLeaseAsync(TimeSpan.FromHours(1)).AsTask());
 
             foreach (Task request in refused) Assert.NotNull(await Record.ExceptionAsync(() => request));

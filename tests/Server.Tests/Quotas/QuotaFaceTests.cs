@@ -7,7 +7,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Quotas;
 
-/// <summary>Each test has a user of its own, who may write under its name.</summary>
+/// <summary>Each test has its own user, who may write keys that are prefixed with its name.</summary>
 public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private const string Root = "--user root:secret:root";
@@ -209,7 +209,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         return Caller.From("test", token);
     }
 
-    /// <returns>Its token.</returns>
+    /// <returns>The user's token.</returns>
     private async Task<string> AddUserAsync(string name)
     {
         await SecuredNode.AddUserAsync(node.Engine.Client.Auth, name, new KeyPermission(KeyRange.Prefix($"{name}/"), KeyAccess.ReadWrite));

@@ -6,12 +6,12 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>Three processes, each of a release or of today's program, with a writer that goes on through their restarts.</summary>
-/// <param name="release">Such as 0.2.0.</param>
+/// <summary>Three processes, each of a release or of the current binary, with a writer that continues through their restarts.</summary>
+/// <param name="release">The release's version, such as 0.2.0.</param>
 /// <param name="settings">More lines of every node's configuration.</param>
 internal sealed class MixedCluster(string release, string settings = "") : IDisposable
 {
-    /// <summary>Of the writer's keys.</summary>
+    /// <summary>The prefix of the writer's keys.</summary>
     public const string Prefix = "k";
 
     /// <summary>A node that was down has to read a snapshot, which the other version may have written.</summary>
@@ -30,7 +30,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
 
     public void StartReleased(int node) => Nodes.StartOther(node, ReleasedTheoryAttribute.ProgramOf(release));
 
-    /// <summary>The node must not have ended by itself.</summary>
+    /// <summary>Stops a node, which must not have exited by itself.</summary>
     public async Task StopAsync(int node)
     {
         Assert.False(Nodes[node].HasExited, Nodes[node].Said);
@@ -47,7 +47,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         await UntilWrittenAsync();
     }
 
-    /// <summary>All later commands are this user's, and all later HTTP requests carry the one token that node 1 gives now.</summary>
+    /// <summary>Runs all later commands as this user. All later HTTP requests carry the one token that node 1 issues now.</summary>
     public async Task LogInAsync(string user, string password)
     {
         string? answer = null;
@@ -56,7 +56,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         _login = ["--user", $"{user}:{password}"];
     }
 
-    /// <summary>Repeats a command until it succeeds, and returns its output.</summary>
+    /// <summary>Retries a command until it succeeds, and returns its output.</summary>
     public async Task<string> RunAsync(params string[] arguments)
     {
         Session? last = null;
@@ -73,7 +73,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         return last!;
     }
 
-    /// <summary>A client of all nodes, or of that one alone.</summary>
+    /// <summary>Creates a client of all nodes, or only of the given one.</summary>
     public DEngineClient Connect(int? node = null, string? user = null, string? password = null) => new(new()
     {
         Endpoints = node is { } only ? [Nodes.Addresses[only - 1]] : Nodes.Addresses,
@@ -94,7 +94,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
 
     public Task UntilReadyAsync(int node) => RealCluster.UntilAsync(async () => await AskAsync(node, "readyz") is not null);
 
-    /// <summary>Waits for more writes than lie between two snapshots.</summary>
+    /// <summary>Waits for more writes than there are between two snapshots.</summary>
     public Task UntilWrittenAsync()
     {
         int count = _acknowledged.Count + 60;
@@ -157,7 +157,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         return false;
     }
 
-    /// <returns>The body of an answer with status 200; null: there was another, or none.</returns>
+    /// <returns>The body of a response with status 200, or null after any other response or none.</returns>
     private async Task<string?> AskAsync(int node, string route, string? posted = null)
     {
         using var request = new HttpRequestMessage(posted is null ? HttpMethod.Get : HttpMethod.Post, $"http://{Nodes.Addresses[node - 1]}/{route}");

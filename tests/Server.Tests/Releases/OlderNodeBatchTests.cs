@@ -49,7 +49,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
             await old.KillAsync();
         }
 
-        // The leader accepts the batch once it has noticed that node 3 is gone.
+        // The leader accepts the batch once it has detected that node 3 is gone.
         await Waiting.UntilAsync(async () => await TrySendBatchAsync(shop));
         using RealNode returned = StartReleased();
         await returned.UntilSaidAsync(HaltCause);

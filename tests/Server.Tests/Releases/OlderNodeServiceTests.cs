@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>A caller of a service meets the processes of a release that has no services.</summary>
+/// <summary>A caller of a service reaches nodes of a release that has no services.</summary>
 [Trait("Size", "Long")]
 public sealed class OlderNodeServiceTests
 {

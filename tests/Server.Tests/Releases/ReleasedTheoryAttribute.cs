@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>A test that runs the servers of releases: skipped, with a line that says so, where they are not built.</summary>
+/// <summary>A test that runs the servers of earlier releases, and is skipped with a reason if they are not built.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class ReleasedTheoryAttribute : TheoryAttribute
 {
@@ -11,6 +11,6 @@ internal sealed class ReleasedTheoryAttribute : TheoryAttribute
     public override string? Skip => Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make release-check PARTS=update` builds them."
         : NeedsSmallDisk ? Processes.SmallDisk.Missing : null;
 
-    /// <param name="release">Such as 0.2.0.</param>
+    /// <param name="release">The release's version, such as 0.2.0.</param>
     public static string ProgramOf(string release) => Path.Combine(Folder, release, "dengine");
 }

@@ -6,7 +6,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>The steps of docs/operating/upgrading.md, with the processes of a release beside today's.</summary>
+/// <summary>The steps of docs/operating/upgrading.md, in a cluster that mixes a release with the current binary.</summary>
 /// <remarks>.ci/run picks the cases of the last release by its version. <c>make release-check</c> runs them all.</remarks>
 [Trait("Size", "Long")]
 public sealed class RollingUpdateTests
@@ -26,7 +26,7 @@ public sealed class RollingUpdateTests
         ["0.7.0"] = "0.5",
     };
 
-    /// <summary>The last release is among them as soon as today's program has a newer level.</summary>
+    /// <summary>The releases with a lower feature level. They include the last release as soon as the current code has a newer level.</summary>
     public static TheoryData<string> ReleasesOfLowerLevel => [.. Levels.Keys.Where(release => Levels[release] != Newest)];
 
     [ReleasedTheory]
@@ -40,7 +40,7 @@ public sealed class RollingUpdateTests
         {
             await UpdateAndGoBackAsync(cluster, Levels[release]);
 
-            // An entry that the released node cannot apply would set its state apart.
+            // An entry that the released node cannot apply would make its state diverge.
             await using DEngineClient first = cluster.Connect(1);
             var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => first.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
             Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
@@ -83,7 +83,7 @@ public sealed class RollingUpdateTests
         {
             await UpdateAndGoBackAsync(cluster, Levels[release]);
 
-            // Today's leader writes these entries, and the released node applies them.
+            // A leader on the current binary writes these entries, and the released node applies them.
             await root.Auth.AddUserAsync("late", Password);
             await root.Auth.GrantRoleAsync("late", "jobs");
             await AssertKeyExpiresAsync(worker, "jobs/mixed");
@@ -185,8 +185,8 @@ public sealed class RollingUpdateTests
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
     }
 
-    /// <summary>Updates node 3 again and upgrades. A release of a lower level then refuses that node's directory, and leaves it as it is.</summary>
-    /// <remarks>A release of today's level still takes the node back.</remarks>
+    /// <summary>Updates node 3 again and upgrades. A release of a lower level then rejects that node's directory, and leaves it unchanged.</summary>
+    /// <remarks>The node can still roll back to a release of the current level.</remarks>
     private static async Task UpgradeForGoodAsync(MixedCluster cluster, string level)
     {
         await cluster.RestartAsync(3, isReleased: false);
@@ -239,7 +239,8 @@ public sealed class RollingUpdateTests
     }
 
     /// <summary>
-    /// Log, vote and snapshots. Before it reads these, a start takes the lock, counts itself in the file identity, and deletes a snapshot that a stop left unfinished.
+    /// Hashes the log, vote and snapshots. Other files are left out, because before it reads these, a starting node takes the lock, counts the
+    /// startup in the file "identity", and deletes a snapshot that a shutdown left unfinished.
     /// </summary>
     private static string[] DataOf(string directory) =>
     [

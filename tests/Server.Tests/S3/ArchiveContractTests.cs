@@ -4,7 +4,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>What every place that keeps an archive promises: each test runs on a directory, and on a real S3 server.</summary>
+/// <summary>The contract of every archive location. Each test runs on a directory, and on a real S3 server.</summary>
 [Collection(nameof(S3Server))]
 public sealed class ArchiveContractTests(S3Server server) : IDisposable
 {

@@ -10,7 +10,7 @@ internal static class AwsEnvironment
 {
     public const string AccessKey = "tester", SecretKey = "not-for-any-log-7f3a";
 
-    /// <summary>It is bound and never listens, so it refuses every connection.</summary>
+    /// <summary>A socket that is bound and never listens, so every connect fails with "connection refused".</summary>
     private static readonly Socket Closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     public static string ClosedEndpoint => $"http://{Closed.LocalEndPoint}";

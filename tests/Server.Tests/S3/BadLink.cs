@@ -12,7 +12,7 @@ internal sealed class BadLink : IDisposable
 
     public BadLink(int serverPort)
     {
-        // Otherwise the link would swallow megabytes at once, as no slow link does.
+        // Otherwise the link would buffer megabytes immediately, which no slow link does.
         _listener.Server.ReceiveBufferSize = 32 << 10;
         _listener.Start();
         _ = Task.Run(() => AcceptAsync(serverPort));
@@ -25,10 +25,10 @@ internal sealed class BadLink : IDisposable
     /// <summary>The pause after each 16 KiB.</summary>
     public TimeSpan Pause { get; set; }
 
-    /// <summary>A connection ends when it has carried so many bytes in one direction. A change holds for open connections too.</summary>
+    /// <summary>A connection ends when it has carried this many bytes in one direction. A change also applies to open connections.</summary>
     public long BytesPerConnection { get; set; } = long.MaxValue;
 
-    /// <summary>A connection that ends is not closed, and only carries nothing more.</summary>
+    /// <summary>Whether a connection that reaches its limit stays open and stops forwarding, instead of being closed.</summary>
     public bool FallsSilent { get; set; }
 
     public void Dispose()

@@ -195,7 +195,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     /// <summary>Puts and deletes, one after the other, and keeps the state that their acknowledgements imply.</summary>
     private sealed class Writer : IAsyncDisposable
     {
-        /// <summary>A time is marked in the middle of a pause, because a write's date lies somewhere between its request and its answer.</summary>
+        /// <summary>A time is marked in the middle of a pause, because a write's date lies somewhere between its request and its response.</summary>
         private static readonly TimeSpan HalfOfPause = TimeSpan.FromMilliseconds(500);
 
         private readonly DEngineClient _client;

@@ -4,10 +4,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>Whole files in an archive.</summary>
+/// <summary>Helpers that read and write complete files in an archive.</summary>
 internal static class Files
 {
-    /// <summary>For tests that are not about silence, on a busy machine.</summary>
+    /// <summary>A long inactivity timeout, so that tests that are not about it pass on a busy machine.</summary>
     public static readonly S3Limits Patient = new() { InactivityTimeout = Waiting.Limit };
 
     public static S3Archive OpenS3(string location, S3Limits? limits = null) => new(S3Address.Read(location, out _)!, limits ?? Patient);

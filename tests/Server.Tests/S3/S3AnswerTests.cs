@@ -3,7 +3,7 @@ using DEngine.S3;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>Addresses, and the answers of other servers than the one that the tests run.</summary>
+/// <summary>S3 addresses, and responses that come only from servers other than the one that the tests run.</summary>
 public sealed class S3AnswerTests
 {
     private static readonly EngineServices Services = new EngineServices().WithS3();

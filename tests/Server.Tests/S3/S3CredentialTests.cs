@@ -4,7 +4,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>Where the program finds its credentials, and what it says without good ones. Each case is a process, because the SDK reads the environment.</summary>
+/// <summary>How credentials are found, and the errors without valid ones. Each case is a process, because the SDK reads the environment.</summary>
 [Collection(nameof(S3Server))]
 public sealed class S3CredentialTests(S3Server server) : IDisposable
 {
@@ -72,7 +72,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
         Assert.Matches("(?s)^GET /backups.*Credential=of-role/[0-9]+/eu-west-1/s3/", aws.Requests.Last());
     }
 
-    /// <summary>As S3, and as the service that gives out roles.</summary>
+    /// <summary>Responds as S3 to a GET, and otherwise as STS.</summary>
     private static (int, string) Answer(HttpListenerRequest request) => (200, request.HttpMethod == "GET" ? ScriptedServer.EmptyListing : $"""
         <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
         <AccessKeyId>of-role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>{Token}</SessionToken><Expiration>{DateTime.UtcNow.AddHours(1):s}Z</Expiration>

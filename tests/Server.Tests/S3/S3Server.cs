@@ -18,7 +18,7 @@ public sealed class S3Server : IAsyncLifetime
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-s3-");
 
-    /// <summary>Each part has one for HTTP, and then one for gRPC.</summary>
+    /// <summary>Each part of SeaweedFS has a port for HTTP, followed by one for gRPC.</summary>
     private readonly int[] _ports = FreePorts.Take(2 * Parts.Length);
     private RealNode? _process;
 
@@ -28,11 +28,11 @@ public sealed class S3Server : IAsyncLifetime
 
     internal RealNode Process => _process!;
 
-    /// <param name="prefix">Within the bucket.</param>
-    /// <param name="port">Of a link in front of the server; null: its own.</param>
+    /// <param name="prefix">The prefix within the bucket.</param>
+    /// <param name="port">The port of a proxy in front of the server, or null for the server's own.</param>
     public string LocationOf(string prefix, int? port = null) => $"s3://{Bucket}/{prefix}?endpoint=http://127.0.0.1:{port ?? Port}";
 
-    /// <summary>For looking behind the archive.</summary>
+    /// <summary>Creates a client that accesses the bucket directly, bypassing the archive.</summary>
     public AmazonS3Client CreateClient() => new(
         new BasicAWSCredentials(AwsEnvironment.AccessKey, AwsEnvironment.SecretKey),
         new AmazonS3Config { ServiceURL = $"http://127.0.0.1:{Port}", AuthenticationRegion = "us-east-1", ForcePathStyle = true, MaxErrorRetry = 0 });
@@ -55,7 +55,7 @@ public sealed class S3Server : IAsyncLifetime
             () => Process.Said);
     }
 
-    /// <summary>Also after a kill, with the same ports and files.</summary>
+    /// <summary>Starts the server, or restarts it after a kill with the same ports and files.</summary>
     public void Start()
     {
         _process?.Dispose();
@@ -74,21 +74,21 @@ public sealed class S3Server : IAsyncLifetime
         _process?.Dispose();
         _directory.Delete(recursive: true);
 
-        // No option moves these.
+        // No option changes the path of these sockets.
         for (int i = 0; i < Parts.Length && _process is not null; i++) File.Delete($"/tmp/seaweedfs-{Parts[i]}-grpc-{_ports[(2 * i) + 1]}.sock");
     }
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);
 }
 
-/// <summary>A test that is skipped, with a line that says so, where the <see cref="S3Server"/> is missing.</summary>
+/// <summary>A test that is skipped, with a reason, if the <see cref="S3Server"/> is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class S3FactAttribute : FactAttribute
 {
     public override string? Skip => S3Server.WhyMissing;
 }
 
-/// <summary>The same for the row "S3" of a theory.</summary>
+/// <summary>The row "S3" of a theory, which is skipped if the S3 server is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class InS3Attribute : DataAttribute
 {

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>An HTTP server on loopback, for the answers that the real S3 server of the tests never gives.</summary>
+/// <summary>An HTTP server on loopback, for the responses that the tests' real S3 server never gives.</summary>
 internal sealed class ScriptedServer : IDisposable
 {
     public const string EmptyListing = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
@@ -33,10 +33,10 @@ internal sealed class ScriptedServer : IDisposable
 
     public string Location => $"s3://backups/a?endpoint={Endpoint}";
 
-    /// <summary>What its clock shows; null: the time.</summary>
+    /// <summary>The time in the server's Date header, or null for the current time.</summary>
     public DateTime? Date { get; init; }
 
-    /// <summary>Each with its first line and its headers.</summary>
+    /// <summary>The requests received, each with its request line and headers.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
 
     public static string Error(string code, string message = "No.") => $"<Error><Code>{code}</Code><Message>{message}</Message></Error>";

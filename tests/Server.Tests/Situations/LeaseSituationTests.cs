@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Situations;
 
-/// <summary>Leases on real processes, where users of other systems have seen keys end too early, or never.</summary>
+/// <summary>Leases on real processes, in situations where users of other systems have seen keys expire too early, or never.</summary>
 [Trait("Size", "Long")]
 [Collection(nameof(Flood))]
 public sealed class LeaseSituationTests(ITestOutputHelper output)
@@ -33,7 +33,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         await RealCluster.UntilAsync(async () => await client.GetAsync("abandoned") is null);
         await cluster[frozen].SignalAsync("CONT");
 
-        // Whatever the old leader still believes has a whole life to show, as a follower and as the leader again.
+        // Any stale belief of the old leader gets a full TTL to show itself, first as a follower and then as the leader again.
         await Task.Delay(timeToLive);
         await cluster.MakeLeaderAsync(frozen);
         await Task.Delay(timeToLive);
@@ -57,7 +57,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         var clock = Stopwatch.StartNew();
         await client.PutAsync("key", "value", timeToLive);
 
-        // Led time is counted between linearizable reads that found the key. They write nothing, so they do not move the leases' clock.
+        // Time with a leader is counted between linearizable reads that found the key. They write nothing, so they do not advance the lease clock.
         (TimeSpan led, TimeSpan killedAt, int kills) = (TimeSpan.Zero, TimeSpan.Zero, 0);
         for (bool exists = true; exists && await client.GetAsync("key") is not null;)
         {
@@ -69,7 +69,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
                 if (exists) (led, seen) = (led + asked - seen, asked);
             }
 
-            // A killed leader takes the time since its last entry along: a twentieth of what was left at most.
+            // The time since a killed leader's last entry is lost, which is at most a twentieth of the remaining TTL.
             Assert.True(led < timeToLive + (kills * timeToLive / 20) + second, $"the key is there after {led.TotalSeconds:0.0} s under {kills + 1} leaders");
             if (!exists) break;
             for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
@@ -115,7 +115,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         Assert.Null(await eyes.FindDifferenceAsync());
     }
 
-    /// <returns>How often it has renewed.</returns>
+    /// <returns>The number of renewals.</returns>
     private static async Task<int> RenewAsync(DEngineClient client, LeaseInfo lease, CancellationToken enough)
     {
         int renewals = 0;

@@ -9,13 +9,13 @@ internal sealed class RunningWatch : IAsyncDisposable
     private long _revision;
 
     /// <param name="client">The store.</param>
-    /// <param name="prefix">What to watch.</param>
-    /// <param name="options">How.</param>
-    /// <param name="onBatch">Takes the batches in place of <see cref="Batches"/>, for a watch that would have too many to keep.</param>
+    /// <param name="prefix">The prefix to watch.</param>
+    /// <param name="options">The options of the watch.</param>
+    /// <param name="onBatch">Receives the batches instead of <see cref="Batches"/>, for a watch that would have too many to keep.</param>
     public RunningWatch(IKeyValueClient client, string prefix, KeyWatchOptions options, Action<WatchBatch>? onBatch = null) =>
         _reading = ReadAsync(client.WatchAsync(KeyRange.Prefix(prefix), options, _stop.Token), onBatch ?? Keep);
 
-    /// <summary>Of the last batch, which may be progress; 0 before the first.</summary>
+    /// <summary>The revision of the last batch, which may be a progress notification, or 0 before the first.</summary>
     public long Revision => Volatile.Read(ref _revision);
 
     public WatchBatch[] Batches

@@ -3,19 +3,19 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Situations;
 
-/// <summary>What the situations of the store ask of a <see cref="RealCluster"/>.</summary>
+/// <summary>Extensions of <see cref="RealCluster"/> for the lease and watch scenarios.</summary>
 internal static class StoreCluster
 {
     /// <summary>Settings with which a follower that misses some hundred entries needs a snapshot.</summary>
     public const string ShortLog = "[raft.snapshot]\nmax_log_entries_before_snapshot = 500\nretained_log_entries = 10";
 
-    /// <summary>A client of these nodes alone, whose requests outlast a failover.</summary>
+    /// <summary>Creates a client of only these nodes, whose requests outlast a failover.</summary>
     public static DEngineClient ClientOf(this RealCluster cluster, params int[] nodes) => new(cluster.OptionsOf(nodes));
 
     public static DEngineClientOptions OptionsOf(this RealCluster cluster, params int[] nodes) =>
         new() { Endpoints = [.. nodes.Select(node => cluster.Addresses[node - 1])], DiscoversMembers = false, RequestTimeout = RealCluster.Patience };
 
-    /// <summary>The two nodes beside this one.</summary>
+    /// <summary>Returns the other two nodes.</summary>
     public static int[] OthersThan(int node) => [.. Enumerable.Range(1, 3).Where(other => other != node)];
 
     public static Task MakeLeaderAsync(this RealCluster cluster, int node) =>
@@ -31,7 +31,7 @@ internal static class StoreCluster
         await RealCluster.UntilAsync(async () => (await CommandLine.Session.Run("transfer", $"{successor}", "-e", cluster.Addresses[successor - 1])).ExitCode == 0);
     }
 
-    /// <summary>Waits for the first snapshot that a node receives; the index of its last entry.</summary>
+    /// <summary>Waits for the first snapshot that a node receives, and returns the index of its last entry.</summary>
     public static async Task<long> ReceivedSnapshotAsync(this RealCluster cluster, int node)
     {
         const string Line = "Received a snapshot up to entry ";
@@ -39,7 +39,7 @@ internal static class StoreCluster
         return long.Parse(cluster[node].Said.Split(Line)[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Puts many keys under a prefix; their revisions.</summary>
+    /// <summary>Puts many keys under a prefix, and returns their revisions.</summary>
     public static async Task<List<long>> PutManyAsync(this IKeyValueClient client, string prefix, int count)
     {
         List<long> revisions = [];

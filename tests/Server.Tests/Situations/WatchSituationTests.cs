@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Situations;
 
-/// <summary>Watches on real processes, where users of other systems have lost events or got wrong ones.</summary>
+/// <summary>Watches on real processes, in situations where users of other systems have lost events or received wrong ones.</summary>
 [Trait("Size", "Long")]
 [Collection(nameof(Flood))]
 public sealed class WatchSituationTests(ITestOutputHelper output)
@@ -17,7 +17,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         int leader = await cluster.LeaderAsync(), follower = StoreCluster.OthersThan(leader)[0];
         await using DEngineClient writer = cluster.ClientOf(leader);
 
-        // The client keeps its connection while the follower is frozen, so the watches live through the snapshot in the node.
+        // The client keeps its connection while the follower is frozen, so the watches stay open in the node while it installs the snapshot.
         await using DEngineClient client = new(cluster.OptionsOf(follower) with { SilenceTimeout = RealCluster.Patience });
         long start = await writer.PutAsync("watched/old", "value"), inside = start + (Missed / 3), beyond = start + Missed + 500;
         await using RunningWatch fromInside = new(client, "watched/", new() { FromRevision = inside, WithProgress = true });
@@ -28,7 +28,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
 
         await cluster[follower].SignalAsync("STOP");
 
-        // More than the 16 MiB that a leader sends without an answer: what follows cannot wait in the follower's socket.
+        // This exceeds the 16 MiB that a leader sends without an acknowledgment, so later entries cannot wait in the follower's socket.
         for (int i = 0; i < 18; i++) await writer.PutAsync("ballast"u8.ToArray(), new byte[1 << 20]);
         written.AddRange(await writer.PutManyAsync("watched/missed/", Missed));
         await cluster.UntilDroppedAsync(StoreCluster.OthersThan(follower), inside);
@@ -58,7 +58,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         await silent.UntilAsync(start);
         long compacted = (await client.PutManyAsync("busy/", 100)).Max();
 
-        // The silent watch shows no progress. It has had its own when the other one has had several.
+        // The silent watch does not expose its progress. It has received some by the time the other watch has received several.
         for (int beat = 0; beat < 5; beat++) await told.UntilAsync(await client.PutAsync("busy/beat", "value"));
         Assert.Equal(compacted, await client.CompactAsync(compacted));
         long progress = told.Revision;
@@ -72,7 +72,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         Assert.Equal([start, changed], told.EventRevisions);
         Assert.Equal([changed], resumed.EventRevisions);
 
-        // Without progress they would have gone on from their last event.
+        // Without progress notifications, the watches would have resumed from their last event.
         await using RunningWatch fromLastEvent = new(client, "idle/", new() { FromRevision = start + 1 });
         await Assert.ThrowsAsync<RevisionCompactedException>(() => fromLastEvent.UntilAsync(changed));
     }

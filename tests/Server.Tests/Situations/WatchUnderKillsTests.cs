@@ -6,14 +6,16 @@ using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Situations;
 
-/// <summary>Writers and watchers with a client each, while the leader is killed every 10 s. DENGINE_KILL_SECONDS says for how long; the default is 30.</summary>
+/// <summary>
+/// Writers and watchers with a client each, while the leader is killed every 10 s. DENGINE_KILL_SECONDS sets the duration, by default 30.
+/// </summary>
 [Trait("Size", "Long")]
 [Collection(nameof(Flood))]
 public sealed class WatchUnderKillsTests(ITestOutputHelper output)
 {
     private const int Writers = 50, Watchers = 50;
 
-    /// <summary>A writer waits for watchers that are so many of its transactions behind. They would else fall behind the compaction, and rightly be ended.</summary>
+    /// <summary>A writer waits for watchers that lag by this many of its transactions, or compaction would overtake and rightly end them.</summary>
     private const int LagMax = 20;
 
     private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(10);
@@ -64,11 +66,14 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The events of a writer's transaction of this number, from 1.</summary>
+    /// <summary>Returns the events of a writer's transaction with this number, counted from 1.</summary>
     private static string[] EventsOf(int writer, long number) =>
         [$"Put w/{writer}/a={number}", $"Put w/{writer}/b={number}", number % 2 == 1 ? $"Put w/{writer}/c={number}" : $"Delete w/{writer}/c="];
 
-    /// <summary>No request may fail: the client repeats it at the next leader. One that was applied twice would take the other branch, which watchers see.</summary>
+    /// <summary>
+    /// No request may fail, because the client retries it at the next leader. One that was applied twice would take the other branch, which
+    /// watchers see.
+    /// </summary>
     private static async Task WriteAsync(DEngineClient client, int writer, Ledger ledger, RunningWatch[] watches, CancellationToken enough)
     {
         (string a, string b, string c) = ($"w/{writer}/a", $"w/{writer}/b", $"w/{writer}/c");
@@ -89,7 +94,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Twice each, because the first answer may be from before the kill.</summary>
+    /// <summary>Waits until each writer has written twice, because the first response may be from before the kill.</summary>
     private static Task UntilAllHaveWrittenAsync(Ledger[] ledgers, Task[] writing)
     {
         long[] before = [.. ledgers.Select(ledger => ledger.Count)];
@@ -117,7 +122,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Judges each batch of one watcher. Revisions rise, so watchers with equal ledgers have seen the same sequence.</summary>
+    /// <summary>Checks each batch of one watcher. Revisions increase, so watchers with equal ledgers have seen the same sequence.</summary>
     private sealed class Observer
     {
         private long _revision;

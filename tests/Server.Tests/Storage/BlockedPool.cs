@@ -10,7 +10,9 @@ using DEngine.Storage.Faster.Log;
 
 namespace DEngine.Server.Tests.Storage;
 
-/// <summary>A process that uses FASTER, or runs a cluster, while its thread pool runs nothing. It ends without closing anything, so its files can be looked at.</summary>
+/// <summary>
+/// A process that uses FASTER, or runs a cluster, while its thread pool is blocked. It exits without closing anything, so its files can be inspected.
+/// </summary>
 internal static class BlockedPool
 {
     public const string Verb = "blocked-pool";
@@ -27,7 +29,7 @@ internal static class BlockedPool
         return (int)ThreadPool.CompletedWorkItemCount;
     }
 
-    /// <summary>The leader alone ends a key's life, by a commit, and only after it has led for longer than any election timeout.</summary>
+    /// <summary>Only the leader expires the key, by a commit, and only after it has led for longer than any election timeout.</summary>
     private static int KeepLeader()
     {
         EmbeddedTestCluster cluster = EmbeddedTestCluster.StartAsync(3).Result;
@@ -50,7 +52,7 @@ internal static class BlockedPool
         return 0;
     }
 
-    /// <summary>At the leader and at a follower, from 50 threads at once.</summary>
+    /// <summary>Calls the leader and a follower from 50 concurrent threads.</summary>
     private static int Call()
     {
         EmbeddedTestCluster cluster = EmbeddedTestCluster.StartAsync(2, new EngineServices { RequestTimeout = TimeSpan.FromSeconds(60) }).Result;

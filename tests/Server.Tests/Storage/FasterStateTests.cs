@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Storage;
 
-/// <summary>What a real node with its values on FASTER takes of the disk (S3).</summary>
+/// <summary>The disk usage of a real node that keeps its values on FASTER (S3).</summary>
 public sealed class FasterStateTests
 {
     private const string Faster = "[storage]\nstate_machine = 'faster'\n";
@@ -20,7 +20,7 @@ public sealed class FasterStateTests
         await using DEngineClient client = await cluster.ConnectAsync();
         for (int i = 0; i < 800; i++) await client.PutAsync("hot"u8.ToArray(), Value);
 
-        // The history of the last second is as large as the writer was fast.
+        // The size of the last second's history depends on how fast the writer was.
         await RealCluster.UntilAsync(async () =>
             await client.PutAsync("hot"u8.ToArray(), Value) > 0 && FilesOfValues($"/proc/{cluster[1].Id}/root{cluster.DataOf(1)}").Length <= 3);
         Assert.False(cluster.HasLogged(1, "The disk is full"), cluster.LogOf(1));

@@ -2,7 +2,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Storage;
 
-/// <summary>A running node that can open no file for a while. That says nothing about its disk.</summary>
+/// <summary>A running node that cannot open files for a while. That does not indicate a problem with its disk.</summary>
 public sealed class NoDescriptorsTests
 {
     private const string Waits = "Cannot open files";
@@ -17,7 +17,7 @@ public sealed class NoDescriptorsTests
         if (!OperatingSystem.IsLinux()) return;
         using RealCluster cluster = new(settings, nodes: 1);
 
-        // The runtime ends a process when it cannot start a thread of its own, and that takes descriptors too. So its threads stay, and no new ones start.
+        // The runtime aborts if it cannot start one of its own threads, which also needs descriptors. So its threads are kept, and no new ones start.
         cluster.Start(
             1, "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=1", "DOTNET_ThreadPool_ForceMaxWorkerThreads=1", "DOTNET_ThreadPool_ThreadsToKeepAlive=-1",
             "DOTNET_TC_BackgroundWorkerTimeoutMs=FFFFFF", "DOTNET_gcConcurrent=0");

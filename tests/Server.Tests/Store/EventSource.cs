@@ -25,7 +25,7 @@ internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator
         return items.Current;
     }
 
-    /// <summary>The next event that is no progress.</summary>
+    /// <summary>Returns the next event that is not a progress notification.</summary>
     public async Task<SseItem<string>> NextChangeAsync()
     {
         SseItem<string> item = await NextAsync();

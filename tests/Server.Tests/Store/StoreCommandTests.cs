@@ -104,7 +104,7 @@ public sealed class StoreCommandTests(ServedNode node)
         return (session.ExitCode, session.Out);
     }
 
-    /// <summary>Lets something happen before the first text is written.</summary>
+    /// <summary>Runs an action before the first text is written.</summary>
     private sealed class InterruptedWriter(Func<Task> interruption) : StringWriter(CultureInfo.InvariantCulture)
     {
         public override void Write(string? value)

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Store;
 
-/// <summary>The tests of transactions, leases and watches share one node, and run one after the other, for some of them compact its history.</summary>
+/// <summary>The tests of transactions, leases and watches share one node. They run sequentially, because some of them compact its history.</summary>
 [CollectionDefinition(nameof(StoreNode))]
 public sealed class StoreNode : ICollectionFixture<ServedNode>;
 

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Store;
 
-/// <summary>The commands that run until a signal comes.</summary>
+/// <summary>The commands that run until they receive a signal.</summary>
 public sealed class StoreProcessTests
 {
     [Fact]

@@ -90,7 +90,7 @@ public sealed class TimeCommandTests(ServedNode node)
         return output.ToString();
     }
 
-    /// <summary>A pipe whose reader leaves after one line.</summary>
+    /// <summary>Simulates a pipe whose reader closes it after one line.</summary>
     private sealed class OneLineWriter() : StringWriter(CultureInfo.InvariantCulture)
     {
         public override void Write(string? value) => base.Write(value == Environment.NewLine ? throw new IOException("Broken pipe", 32) : value);

@@ -5,7 +5,7 @@ using DEngine.Tls;
 
 namespace DEngine.Server.Tests.Tls;
 
-/// <summary>Each certificate in the authority file admits what lies below it, and nothing else.</summary>
+/// <summary>Each certificate in the CA file admits the certificates that chain to it, and no others.</summary>
 public sealed class AuthorityTests
 {
     private const string Foreign = "not among the trusted certificate authorities";
@@ -26,7 +26,7 @@ public sealed class AuthorityTests
         string[] import = ["import", cluster.PathOf("backup"), "--force", "--from-etcd", .. cluster.ArgumentsFor(1)[1..]];
         Assert.Contains("imported 1 keys", (await Session.Run(import)).Out, StringComparison.Ordinal);
 
-        // To a client that trusts only the sibling, the nodes are strangers.
+        // A client that trusts only the sibling CA rejects the nodes.
         await File.WriteAllTextAsync(cluster.PathOf("sibling.pem"), _company.Authority("laptops").Pem);
         foreach (string[] command in new[] { import, ["get", "k", .. cluster.ArgumentsFor(1)] })
         {

@@ -141,7 +141,7 @@ public sealed class BothProtocolsTests
         };
     }
 
-    /// <summary>A POST, or without a body a GET.</summary>
+    /// <summary>Sends a POST, or a GET if there is no body.</summary>
     private static async Task<(HttpStatusCode Status, Version Version, string Body)> SendAsync(HttpClient http, string path, string? body = null)
     {
         Uri uri = new(path, UriKind.Relative);

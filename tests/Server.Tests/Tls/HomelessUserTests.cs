@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Tls;
 /// <summary>A container often runs under a user id that the password file lacks, and without <c>HOME</c>.</summary>
 public sealed class HomelessUserTests
 {
-    /// <summary>The id is another one only inside the namespace, so the process keeps its right to the test's files.</summary>
+    /// <summary>The user id differs only inside the namespace, so the process keeps its permissions on the test's files.</summary>
     private static readonly string[] Homeless = ["unshare", "--user", "--map-user=54321", "env", "-u", "HOME"];
 
     [HomelessFact]
@@ -68,7 +68,7 @@ public sealed class HomelessUserTests
             () => $"{said}\n{node.Said}");
     }
 
-    /// <summary>Skipped, with a line that says so, where a process cannot have another user id.</summary>
+    /// <summary>A test that is skipped, with a reason, if a process cannot run under another user id.</summary>
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class HomelessFactAttribute : FactAttribute
     {

@@ -72,7 +72,7 @@ public sealed class IssueCertificateTests : IDisposable
         return issued.Out + issued.Error;
     }
 
-    /// <summary>It has a key of RSA, and no identifier of that key.</summary>
+    /// <summary>Appends a CA that has an RSA key and no key identifier.</summary>
     private async Task AppendAuthorityAsync(DateTimeOffset until)
     {
         using var key = RSA.Create(2048);

@@ -5,7 +5,7 @@ using static DEngine.Server.Tests.Tls.TlsCluster;
 
 namespace DEngine.Server.Tests.Tls;
 
-/// <summary>A bad set of certificates never replaces a good one, and never ends a node.</summary>
+/// <summary>A bad set of certificates never replaces a good one, and never stops a node.</summary>
 public sealed class RenewalTests
 {
     private const string Names = "2.5.29.17";
@@ -117,7 +117,7 @@ public sealed class RenewalTests
         Assert.True(put.ExitCode == 0, put.Error);
     }
 
-    /// <summary>127.0.0.1 and "bü" in UTF-8, as openssl writes it.</summary>
+    /// <summary>Issues a certificate for 127.0.0.1 and "bü" in UTF-8, as openssl writes it.</summary>
     private TestCertificate WithUmlaut() =>
         _root.Node("umlaut", names: new X509Extension(Names, [0x30, 11, 0x87, 4, 127, 0, 0, 1, 0x82, 3, .. "bü"u8], critical: false));
 

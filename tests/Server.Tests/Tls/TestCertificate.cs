@@ -7,7 +7,7 @@ using DEngine.Tls;
 namespace DEngine.Server.Tests.Tls;
 
 /// <summary>
-/// Certificates as other tools issue them, good and bad. None has a key identifier, so that only its signature tells who has issued it.
+/// Certificates as other tools issue them, good and bad. None has a key identifier, so only its signature identifies its issuer.
 /// </summary>
 internal sealed class TestCertificate
 {
@@ -31,7 +31,7 @@ internal sealed class TestCertificate
 
     public IssuedCertificate Alone => new(Pem, _key.ExportPkcs8PrivateKeyPem());
 
-    /// <summary>With all certificates above it.</summary>
+    /// <summary>The certificate with its key, followed by all its issuers.</summary>
     public IssuedCertificate WithChain => Alone with { Certificate = Pem + _issuer?.WithChain.Certificate };
 
     public static TestCertificate Root(string name) => new(name, null, null, days: 300, [X509BasicConstraintsExtension.CreateForCertificateAuthority()]);
@@ -44,7 +44,7 @@ internal sealed class TestCertificate
 
     public TestCertificate Client(string name) => new(name, this, null, days: 100, [Usages(CertificateChecks.ClientUsage)]);
 
-    /// <summary>A member's; by default for 127.0.0.1.</summary>
+    /// <summary>Issues a member certificate, by default for 127.0.0.1.</summary>
     public TestCertificate Node(string name, AsymmetricAlgorithm? key = null, int days = 100, X509Extension? names = null)
     {
         SubjectAlternativeNameBuilder loopback = new();

@@ -23,16 +23,16 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     public CertificateAuthority Authority { get; } = NewAuthority();
 
-    /// <summary>Changes the settings of a node at its next start.</summary>
+    /// <summary>Changes the TLS settings of a node at its next startup.</summary>
     public Action<uint, TlsOptions> Configure { get; set; } = (_, _) => { };
 
     /// <summary>Changes the other settings.</summary>
     public Action<DEngineOptions>? ConfigureNode { get; init; }
 
-    /// <summary>Otherwise the nodes have only the HTTP API.</summary>
+    /// <summary>Whether the nodes serve etcd's API in addition to the HTTP API.</summary>
     public bool ServesEtcdApi { get; init; }
 
-    /// <summary>What the nodes run beside the store.</summary>
+    /// <summary>The services that the nodes run in addition to the store.</summary>
     public EngineServices Application { get; init; } = new();
 
     public EmbeddedTestCluster Nodes => _nodes!;
@@ -41,7 +41,7 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     public static CertificateAuthority NewAuthority() => new(Now.AddDays(-400), Now.AddDays(400));
 
-    /// <summary>A member's certificate, or without hosts a client's.</summary>
+    /// <summary>Issues a member certificate, or a client certificate if there are no hosts.</summary>
     public static IssuedCertificate Issue(CertificateAuthority authority, string name, params string[] hosts) =>
         authority.Issue(name, hosts, Now.AddDays(-1), Now.AddDays(100));
 

@@ -167,7 +167,7 @@ public sealed class TlsPortTests
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
 
-        // A ClientHello that says it has 120,000 bytes, in records of 16 KiB.
+        // A ClientHello that declares 120,000 bytes, in records of 16 KiB.
         byte[] record = [0x16, 3, 1, 0x40, 0, .. new byte[16 << 10]];
         byte[] bytes = [.. Enumerable.Repeat(record, 6).SelectMany(all => all)];
         new byte[] { 1, 0x01, 0xD4, 0xC0, 3, 3 }.CopyTo(bytes, 5);

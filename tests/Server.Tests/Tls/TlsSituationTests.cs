@@ -27,7 +27,7 @@ public sealed class TlsSituationTests
             cluster.Trust(next);
             foreach (uint node in All) await RealCluster.UntilAsync(() => Task.FromResult(cluster.CountLines(node, "trusted certificate authorities: 1") == 2));
 
-            // Open connections prove nothing: all of these are new.
+            // Connections that are already open prove nothing, so all of these are new.
             foreach (uint node in All) Assert.Equal(0, (await Session.Run(["get", "count", .. cluster.ArgumentsFor(node)])).ExitCode);
             await cluster.Nodes.StartNodeAsync(writer.ConnectedNode ?? 1);
             await cluster.Nodes.WaitForLeaderAsync();
@@ -88,7 +88,7 @@ public sealed class TlsSituationTests
             await cluster.UntilLoggedAsync(3, "the certificate of node 3 is not a member certificate");
             Assert.Null(cluster.Nodes[3].Leader);
 
-            // The right files mend it without a restart.
+            // The correct files fix the node without a restart.
             cluster.Write("n3", Issue(cluster.Authority, "mended", Loopback));
             await cluster.Nodes.WaitForLeaderAsync();
         });
@@ -110,7 +110,7 @@ public sealed class TlsSituationTests
         await cluster.StartAsync(3);
         uint follower = ((await cluster.Nodes.WaitForLeaderAsync()).NodeId % 3) + 1;
 
-        // Only the leader knows how far each member is.
+        // Only the leader knows each member's lag.
         await RealCluster.UntilAsync(async () =>
             (await Session.Run(["cluster", "--json", .. cluster.ArgumentsFor(follower)])).Out.Split("\"lag\":0").Length == 1 + All.Length);
     }

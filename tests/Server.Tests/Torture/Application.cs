@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Torture;
 
-/// <summary>A process that embeds a node with the <see cref="Ledger"/> and every face. It is this assembly, on the .NET runtime, because the server has no services.</summary>
+/// <summary>
+/// A process that embeds a node with the <see cref="Ledger"/> and every front end. It is this assembly, on the .NET runtime, because the server has
+/// no services.
+/// </summary>
 internal static class Application
 {
     public const string Verb = "torture-node";

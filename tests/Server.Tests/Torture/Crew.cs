@@ -30,7 +30,7 @@ internal sealed class Crew : IDisposable
     }
 
     /// <summary>Runs the main task, and then ends the others.</summary>
-    /// <returns>The first failure; null: there was none.</returns>
+    /// <returns>The first failure, or null if there was none.</returns>
     public async Task<Exception?> RunAsync(Func<Task> main)
     {
         await Start(main);

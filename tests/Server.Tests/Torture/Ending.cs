@@ -6,10 +6,10 @@ using DEngine.Server.Tests.Torture.Load;
 
 namespace DEngine.Server.Tests.Torture;
 
-/// <summary>What follows when all faults are healed and all callers have stopped: the cluster converges, and its archive is restored.</summary>
+/// <summary>The final phase, after all faults are healed and all callers have stopped. The cluster converges, and its archive is restored.</summary>
 internal sealed class Ending(TortureCluster cluster, Workload workload, History history, CancellationToken abort)
 {
-    /// <summary>Waits for the last lease and timer, has every node show all its keys to the judge, and compares the nodes' digests.</summary>
+    /// <summary>Waits for the last lease and timer, reads all keys from every node for the checker, and compares the nodes' digests.</summary>
     /// <returns>The revision of the run's last write, which the history has seen.</returns>
     public async Task<long> ConvergeAsync()
     {
@@ -86,7 +86,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
         return answer!;
     }
 
-    /// <summary>A busy machine may still cause an election or a timeout.</summary>
+    /// <summary>Waits for a condition and retries failed requests, because a busy machine may still cause an election or a timeout.</summary>
     private Task UntilAsync(string what, Func<Task<bool>> isSo)
     {
         Exception? last = null;

@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Torture;
 
-/// <summary>The run's service. Its state is a hash of all numbers that were entered, so a lost, repeated or reordered command shows in every later answer.</summary>
+/// <summary>The run's service. Its state hashes all entered numbers, so a lost, duplicated or reordered command shows in every later reply.</summary>
 internal sealed class Ledger : ReplicatedService<Ledger.Head>
 {
     public const string ServiceName = "ledger";
@@ -24,7 +24,7 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
 
     public static EchoKind EchoOf(long number) => (EchoKind)(Math.Abs(number) % 3);
 
-    /// <summary>The outside world. It takes the command's delay, and fails at first for some calls.</summary>
+    /// <summary>The call handler, a stand-in for an external system. It takes the command's delay, and at first fails for some calls.</summary>
     public static async Task<long> AnswerAsync(Shout shout, CallAttempt attempt, CancellationToken cancellationToken)
     {
         if (attempt.Number <= shout.Number % 4) throw new IOException("No one answers yet.");
@@ -55,7 +55,7 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
 
     internal sealed record Head(long Count, long Hash, int Timers);
 
-    /// <summary>With a delay, a timer or a call enters the negative number afterwards. The number says which.</summary>
+    /// <summary>Enters a number. With a delay, a timer or a call later enters its negation. The number determines which of the two.</summary>
     internal sealed record Enter(long Number, int DelayMs, DateTimeOffset Date) : ICommand<Head>;
 
     internal sealed record Echo(long Number);

@@ -17,7 +17,7 @@ internal sealed class Tally
     private readonly ConcurrentDictionary<(string Group, string Name), long> _counts = [];
     private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _judged = [];
 
-    /// <summary>What a long run must have met beside its answers and faults.</summary>
+    /// <summary>The rare events that a long run must have counted, in addition to its responses and faults.</summary>
     public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, DatedTimers, Calls, Compactions];
 
     public long Judged => _judged.Values.Sum();

@@ -2,12 +2,12 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Torture;
 
-/// <summary>What a run is to do.</summary>
-/// <param name="Duration">Of calls and faults. The healing and the restore come after it.</param>
-/// <param name="Seed">Repeats the choices, but not the timing.</param>
+/// <summary>The parameters of a run.</summary>
+/// <param name="Duration">How long calls and faults last. The healing and the restore come afterwards.</param>
+/// <param name="Seed">Reproduces the random choices, but not the timing.</param>
 internal sealed record TorturePlan(TimeSpan Duration, int Seed)
 {
-    /// <summary>The bound on everything that must end. It is far longer than anything takes, so that no verdict depends on the machine's speed.</summary>
+    /// <summary>The timeout for everything that must end. It is far longer than needed, so that no result depends on the machine's speed.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     /// <summary>The most calls a second, of all callers together.</summary>
@@ -15,12 +15,12 @@ internal sealed record TorturePlan(TimeSpan Duration, int Seed)
 
     public StorageMode Mode { get; init; } = StorageMode.All[0];
 
-    /// <summary>Reads are sent as eventual and judged as linearizable, so the run must fail.</summary>
+    /// <summary>Whether reads are sent as eventual and checked as linearizable, so that the run must fail.</summary>
     public bool Cheats { get; init; }
 
-    /// <summary>Null: the run fills disks.</summary>
+    /// <summary>The reason why the run fills no disks, or null if it fills them.</summary>
     public string? WhyNoFullDisks => Mode.Name.Contains("faster", StringComparison.Ordinal) ? "a full disk stops a node on FASTER" : SmallDisk.Missing;
 
-    /// <summary>Chance has then brought about every kind of call, fault and overlap, and the run fails if one is missing.</summary>
+    /// <summary>Whether the run is long enough to produce every kind of call, fault and overlap. It then fails if one is missing.</summary>
     public bool IsLong => Duration >= TimeSpan.FromMinutes(20);
 }

@@ -8,8 +8,8 @@ using DEngine.Server.Tests.Torture.Load;
 namespace DEngine.Server.Tests.Torture;
 
 /// <summary>
-/// One run of <c>make torture</c>. Its first half has nodes of the server. They are then restarted as the application, under load and faults, and the service is
-/// called too. docs/internals/contributing.md says what is judged.
+/// One run of <c>make torture</c>. In its first half the nodes run the server. They are then restarted as the application, under load and faults, and
+/// the service is called too. docs/internals/contributing.md describes what is checked.
 /// </summary>
 internal sealed class TortureRun : IDisposable
 {
@@ -26,8 +26,8 @@ internal sealed class TortureRun : IDisposable
     private readonly Workload _workload;
 
     /// <param name="plan">What to do.</param>
-    /// <param name="parent">Gets a new directory for history, logs and archive, which stays only if the run fails.</param>
-    /// <param name="say">Is told the progress and the counts.</param>
+    /// <param name="parent">Gets a new directory for history, logs and archive, which is kept only if the run fails.</param>
+    /// <param name="say">Receives the progress and the counts.</param>
     public TortureRun(TorturePlan plan, string parent, Action<string> say)
     {
         (_plan, _say) = (plan, say);
@@ -43,7 +43,7 @@ internal sealed class TortureRun : IDisposable
 
     public Tally Tally { get; } = new();
 
-    /// <returns>What went wrong; null: nothing.</returns>
+    /// <returns>The failure, or null if the run passed.</returns>
     public async Task<Exception?> RunAsync(CancellationToken interrupted = default)
     {
         _say($"Seed {_plan.Seed}, {_plan.Duration.TotalMinutes:0.#} minutes, {_plan.Mode.Name}, up to {_plan.Rate} calls a second.");
@@ -106,7 +106,7 @@ internal sealed class TortureRun : IDisposable
         if (_plan.IsLong && Missing(bytes).ToArray() is [_, ..] missing) throw new FindingException($"a long run has lacked: {string.Join(", ", missing)}");
     }
 
-    /// <summary>Judges as the run goes on, so that a failure ends it while the logs still tell of it.</summary>
+    /// <summary>Checks during the run, so that a failure ends it while the logs still cover it.</summary>
     private async Task SuperviseAsync()
     {
         for (int minutes = 1; ; await Task.Delay(500, _crew.Abort))
@@ -130,7 +130,7 @@ internal sealed class TortureRun : IDisposable
         .. Tally[Tally.Unjudged, "answers"] > Tally.Judged / 20 ? ["a verdict on nineteen answers of twenty"] : Array.Empty<string>(),
     ];
 
-    /// <summary>With the time of day, which the nodes' logs have.</summary>
+    /// <summary>Writes a line to the history, with the time of day so that it can be matched to the nodes' logs.</summary>
     private void Note(string line) => _file.WriteLine($"--- {_clock.Elapsed.TotalSeconds:0.000} s, {DateTime.UtcNow:HH:mm:ss.fff}: {line}");
 
     private void Tell(string line)

@@ -21,7 +21,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         Assert.InRange(run.Tally.Judged, 3 * Load.Requests.Parts.Count(), long.MaxValue);
     }
 
-    /// <summary>The run ends at its first wrong answer, which usually comes within seconds.</summary>
+    /// <summary>The run ends at its first wrong response, which usually comes within seconds.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public async Task A_run_fails_if_eventual_reads_are_passed_off_as_linearizable()

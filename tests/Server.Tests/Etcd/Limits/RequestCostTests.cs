@@ -11,13 +11,13 @@ using WatchRequest = DEngine.Etcd.Rpc.WatchRequest;
 
 namespace DEngine.Server.Tests.Etcd.Limits;
 
-/// <summary>A request of very many small parts is refused before they become objects.</summary>
+/// <summary>A request with a very large number of small parts is rejected before the parts are allocated as objects.</summary>
 public sealed class RequestCostTests
 {
     private const string TooManyOperations = "etcdserver: too many operations in txn request";
     private const int Many = 500_000;
 
-    /// <summary>A field of protobuf with a length.</summary>
+    /// <summary>Encodes a length-delimited protobuf field.</summary>
     internal static byte[] Field(int number, params byte[] content)
     {
         using MemoryStream bytes = new();
@@ -124,7 +124,7 @@ public sealed class RequestCostTests
         RefusedCheaply(() => ReadJson<T>(bytes), reason);
     }
 
-    /// <summary>The first reading builds the descriptors. The second one allocates only its exception, with a stack trace.</summary>
+    /// <summary>The first read builds the descriptors, so only the second is measured. It allocates only its exception and stack trace.</summary>
     private static void RefusedCheaply(Action read, string reason)
     {
         RpcException refusal = Assert.Throws<RpcException>(read);

@@ -13,7 +13,7 @@ using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
 
 namespace DEngine.Server.Tests.Etcd.Limits;
 
-/// <summary>An answer that is sent from the store says what a short one would. The node has room for five values of a megabyte.</summary>
+/// <summary>A response that is streamed from the store has the same content as a buffered one. The node has capacity for five 1 MiB values.</summary>
 public sealed class StreamedResponseTests : IAsyncLifetime
 {
     private const int Megabyte = 1 << 20;
@@ -128,7 +128,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(_node.Channel, Prefix("long/"));
         await reader.ResponseHeadersAsync;
 
-        // These take its room.
+        // These readers take over the response memory of the first one.
         AsyncServerStreamingCall<RangeResponse>[] others = [.. Enumerable.Range(0, 10).Select(_ => BeginRange(_node.Channel, Prefix("long/")))];
         await Task.WhenAll(others.Select(static other => other.ResponseHeadersAsync));
         RangeResponse before = await _node.Keys.RangeAsync(Prefix("long/"), deadline: Deadline);

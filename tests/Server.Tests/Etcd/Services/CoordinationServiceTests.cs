@@ -48,7 +48,7 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
         await RealCluster.UntilAsync(async () => (await node.Keys.RangeAsync(Prefix("retry/"))).Kvs.Any(key => key.Version == 2));
         long adopted = (await node.Keys.RangeAsync(Prefix("retry/"))).Header.Revision;
 
-        // The abandoned call tries to leave the queue, which takes an entry of the log.
+        // The abandoned call tries to leave the queue, which appends a log entry.
         first.Dispose();
         await RealCluster.UntilAsync(() => Task.FromResult(node.Engine.Metrics.AppliedIndex > adopted));
         await locks.UnlockAsync(new UnlockRequest { Key = holder.Key });

@@ -139,7 +139,7 @@ public sealed class FollowerTests
         Assert.Null(await cluster[1].Client.GetAsync("key"));
     }
 
-    /// <returns>The stream, whose current response says that the watch was created.</returns>
+    /// <returns>The stream, whose current response confirms that the watch was created.</returns>
     private static async Task<WatchCall> WatchFromNowAsync(GrpcChannel channel, string key)
     {
         WatchCall stream = new Watch.WatchClient(channel).Watch(deadline: Deadline);

@@ -39,7 +39,7 @@ public sealed class GrpcNode : IAsyncLifetime
         return stream.Current;
     }
 
-    /// <summary>A unary range, called as a stream, which is the same on the wire. So its client takes the answer only when it is asked to.</summary>
+    /// <summary>Calls the unary Range as a stream, which is the same on the wire, so that the client reads the response only on demand.</summary>
     internal static AsyncServerStreamingCall<RangeResponse> BeginRange(GrpcChannel channel, RangeRequest range)
     {
         Method<RangeRequest, RangeResponse> method = new(

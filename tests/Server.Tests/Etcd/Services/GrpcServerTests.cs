@@ -36,7 +36,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
         KV.KVClient keys = new(channel);
         await keys.RangeAsync(Prefix("idle"));
 
-        // Kestrel looks at its timeouts once a second, and then also renews the date that it sends. Another connection counts these rounds.
+        // Kestrel checks its timeouts once a second, and updates its Date header at the same time. A second connection counts these ticks.
         HashSet<string?> dates = [];
         await Waiting.UntilAsync(async () =>
         {

@@ -50,7 +50,7 @@ internal sealed class LaggingFollower : IAsyncDisposable
 
     public async Task<StatusResponse> GetStatusAsync() => await new Maintenance.MaintenanceClient(Channel).StatusAsync(new(), deadline: GrpcNode.Deadline);
 
-    /// <summary>Waits until the follower has applied the leader's whole log, and pauses its disk.</summary>
+    /// <summary>Waits until the follower has applied the leader's entire log, and pauses its disk.</summary>
     /// <returns>The follower's status at that point.</returns>
     public async Task<StatusResponse> PauseDiskAsync()
     {

@@ -183,7 +183,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         foreach (long id in (long[])[1, 2]) await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, PrevKv = true, WatchId = id });
         await node.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = keys.Key, RangeEnd = keys.RangeEnd });
 
-        // Nobody reads yet, so one watch stalls in its answer, and the other waits for its turn with the first part of the revision.
+        // The client is not reading yet, so one watch stalls while sending, and the other waits its turn with the first part of the revision.
         foreach (long id in (long[])[2, 1]) await stream.RequestStream.WriteAsync(new WatchRequest { CancelRequest = new() { WatchId = id } });
 
         for (int ended = 0; ended < 2;)
@@ -247,7 +247,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
                 Assert.Contains("max_watcher_count", (await CreateAsync(stream, new() { Key = Utf8("key") })).CancelReason, StringComparison.Ordinal);
             await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.PutAsync("key", "1"));
 
-            // .NET's client discards a whole answer if the connection closes while its request is open.
+            // .NET's client discards even a complete response if the connection closes while its request is open.
             foreach (WatchCall stream in streams) await stream.RequestStream.CompleteAsync();
             await small.Engine.StopAsync();
             foreach (WatchCall stream in streams)

@@ -7,7 +7,7 @@ using WatchCall = Grpc.Core.AsyncDuplexStreamingCall<DEngine.Etcd.Rpc.WatchReque
 
 namespace DEngine.Server.Tests.Etcd.Services;
 
-/// <summary>Streams that demand a leader, as those of Kubernetes do, at a node that knows none.</summary>
+/// <summary>Watch streams that require a leader, as those of Kubernetes do, at a node that has no leader.</summary>
 public sealed class WatchWithoutLeaderTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class WatchWithoutLeaderTests
 
     private static WatchCall Open(GrpcChannel channel) => new Watch.WatchClient(channel).Watch(new Metadata { { "hasleader", "true" } }, Deadline);
 
-    /// <summary>Of three nodes only the first runs, and it has had no leader since its start.</summary>
+    /// <summary>Creates three nodes of which only the first runs. It has had no leader since it restarted.</summary>
     private static async Task<EmbeddedTestCluster> StartAloneAsync(int electionTimeoutMaxMs)
     {
         EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options =>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace DEngine.Server.Tests.Etcd.Services;
 
-/// <summary>What a client of HTTP/2 may send ahead. A budget of 128 MiB has 16 wide windows of 1 MiB, and a stream may take half of one.</summary>
+/// <summary>HTTP/2 flow-control windows. A budget of 128 MiB has 16 wide windows of 1 MiB, and a stream may use half of one.</summary>
 public sealed class WindowTests : IAsyncLifetime
 {
     private const int Wide = 512 << 10, Narrow = 128 << 10;

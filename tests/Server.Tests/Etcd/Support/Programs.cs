@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace DEngine.Server.Tests.Etcd.Support;
 
-/// <summary>Finds the programs and libraries of others that the tests run.</summary>
+/// <summary>Finds the third-party programs and libraries that the tests run.</summary>
 internal static class Programs
 {
     private static readonly ConcurrentDictionary<string, string?> Found = new();
@@ -19,7 +19,7 @@ internal static class Programs
         _ => Candidates(need).FirstOrDefault(),
     });
 
-    /// <summary>Why a test is skipped; null if it has all that it needs.</summary>
+    /// <summary>Returns the reason to skip a test, or null if everything it needs is installed.</summary>
     public static string? Missing(string[] needs) => needs.FirstOrDefault(need => Find(need) is null) is { } missing
         ? $"{missing.Replace(":", "'s library ", StringComparison.Ordinal)} is not installed; `make release-check` installs it"
         : null;
@@ -42,7 +42,7 @@ internal static class Programs
     }
 }
 
-/// <summary>A test that is skipped, with a line that says so, where one of these <see cref="Programs"/> is missing.</summary>
+/// <summary>A test that is skipped, with a reason, if one of the given <see cref="Programs"/> is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FactWithAttribute(params string[] needs) : FactAttribute
 {

@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 namespace DEngine.Server.Tests.Etcd.Support;
 
 /// <summary>
-/// Processes that serve etcd's API, numbered from 1. They are DEngine's, unless DENGINE_TESTED=etcd: that shows whether a failing test is wrong itself.
+/// Processes that serve etcd's API, numbered from 1. They run DEngine, or etcd if DENGINE_TESTED=etcd, which shows whether a test itself is wrong.
 /// </summary>
 internal abstract class TestedCluster : IDisposable
 {
@@ -44,7 +44,7 @@ internal abstract class TestedCluster : IDisposable
     /// <summary>HOST:PORT of a node that outlives the next kill of the leader.</summary>
     public async Task<string> FollowerAddressAsync() => Addresses[await LeaderAsync() % Addresses.Count];
 
-    /// <summary>Completes when the others serve again.</summary>
+    /// <summary>Kills the leader, and completes when the other nodes serve again.</summary>
     /// <returns>The node that was killed.</returns>
     public async Task<int> KillLeaderAsync()
     {

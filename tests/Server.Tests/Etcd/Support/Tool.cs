@@ -54,7 +54,7 @@ internal sealed class Tool : IDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>As Ctrl+C does.</summary>
+    /// <summary>Sends SIGINT, as Ctrl+C does, and returns the exit code.</summary>
     public async Task<int> InterruptAsync()
     {
         using Process kill = Process.Start("kill", ["-INT", $"{_process.Id}"]);
@@ -64,7 +64,7 @@ internal sealed class Tool : IDisposable
 
     public override string ToString() => $"{_process.StartInfo.FileName} {string.Join(' ', _process.StartInfo.ArgumentList)}\n{Out}{Error}";
 
-    /// <summary>As kill -9 does, with all its children.</summary>
+    /// <summary>Kills the process and all its children, as kill -9 does.</summary>
     public void Kill()
     {
         _process.Kill(entireProcessTree: true);

@@ -9,7 +9,7 @@ using Rpc = DEngine.Etcd.Rpc;
 
 namespace DEngine.Server.Tests.Faces.Adapters;
 
-/// <summary>etcd's API, by gRPC or as JSON. Its clients compare the status and the whole text of an error, and so does this one.</summary>
+/// <summary>Adapts etcd's API, over gRPC or JSON. Like etcd's clients, it recognizes an error by its status and its full text.</summary>
 internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) : IKeyValueClient
 {
     private static readonly Dictionary<(StatusCode Status, string Text), string> Codes = new()
@@ -78,7 +78,7 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
         return ResultOf(answer, answer.Header.Revision);
     }
 
-    /// <summary>etcd does not say what the oldest revision is.</summary>
+    /// <summary>Returns the requested revision, because etcd's response does not contain the oldest one.</summary>
     public async ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
         await CallAsync<CompactionResponse>(("KV", "Compact", "kv/compaction"), new CompactionRequest { Revision = revision });
@@ -143,12 +143,12 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
 
     private static ByteString Of(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
-    /// <summary>One zero byte stands for no bound.</summary>
+    /// <summary>Encodes the start of a range. A single zero byte means unbounded.</summary>
     private static ByteString StartOf(KeyRange keys) => keys is { IsSingleKey: false, Start.IsEmpty: true } ? ByteString.CopyFrom(0) : Of(keys.Start);
 
     private static ByteString EndOf(KeyRange keys) => keys is { IsSingleKey: false, End.IsEmpty: true } ? ByteString.CopyFrom(0) : Of(keys.End);
 
-    // The store's orders, targets and results have etcd's numbers.
+    // The store's enums for sort orders, targets and results have the same values as etcd's.
     private static RangeRequest Of(KeyRange keys, RangeOptions options, ReadConsistency? consistency) => new()
     {
         Key = StartOf(keys),
@@ -221,7 +221,7 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
 
     private static LeaseInfo LeaseOf(long id, long seconds, long secondsLeft) => new(id, TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(secondsLeft));
 
-    /// <summary>A watch is refused in an answer, which has only a text.</summary>
+    /// <summary>Maps a cancel reason to an error code. A watch is rejected in a response, which has a text but no status.</summary>
     private static string CodeOfCancellation(string reason) =>
         Codes.Where(known => reason == $"rpc error: code = {known.Key.Status} desc = {known.Key.Text}").Select(known => known.Value).FirstOrDefault()
         ?? (reason.Contains("max_watcher_count", StringComparison.Ordinal) ? ErrorCodes.Overloaded : reason);

@@ -7,7 +7,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Faces.Adapters;
 
-/// <summary>Carries one request of etcd's API, and its answers.</summary>
+/// <summary>Sends one request of etcd's API, and returns its responses.</summary>
 internal interface IEtcdWire
 {
     /// <exception cref="RpcException">The call has failed.</exception>
@@ -43,7 +43,7 @@ internal sealed class GatewayWire(HttpWire http) : IEtcdWire
     {
         await foreach ((_, string line) in http.SendAsync($"/v3/{route.Path}", JsonFormatter.Default.Format(request), token, cancellationToken))
         {
-            // A stream wraps its answers and its error.
+            // A stream wraps each response, and its error, in an outer object.
             JsonNode answer = JsonNode.Parse(line)!;
             if (answer["error"] is null) yield return JsonParser.Default.Parse<T>((answer["result"] ?? answer).ToJsonString());
             else throw ErrorOf(answer["error"] as JsonObject ?? answer);

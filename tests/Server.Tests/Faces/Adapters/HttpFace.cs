@@ -204,7 +204,7 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
             Keys = [.. EntriesOf(lease["keys"]).Select(entry => entry.Key)],
         };
 
-    /// <summary>An error within a stream has no status.</summary>
+    /// <summary>Parses a response, and throws if it is an error. The status is null for a message within a stream.</summary>
     private static JsonNode Parse(int? status, string json)
     {
         JsonNode answer = JsonNode.Parse(json)!;

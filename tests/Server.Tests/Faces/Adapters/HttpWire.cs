@@ -13,7 +13,7 @@ internal sealed class HttpWire(string address) : IDisposable
         Timeout = 2 * RealCluster.Patience,
     };
 
-    /// <summary>A POST, or without a body a GET. The answer comes line by line.</summary>
+    /// <summary>Sends a POST, or a GET if there is no body, and returns the response line by line.</summary>
     public async IAsyncEnumerable<(int Status, string Line)> SendAsync(
         string path, string? body, string? authorization, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -30,7 +30,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writing.ProgressAsync(10);
         (string[] before, JsonNode certificates) = ([.. Pods.Select(pod => kubelet[pod].Uid)], await CertificatesAsync(release));
 
-        // Kubernetes still takes the pod for ready, so the disruption budget alone would let another one go.
+        // Kubernetes still considers the pod ready, so the disruption budget alone would allow another one to be evicted.
         await kubelet.FailAsync("dengine-1");
         using (Tool upgrade = release.StartHelm("upgrade", "--set", "image=dengine:next"))
         {
@@ -127,7 +127,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writer.AssertNothingIsLostAsync();
         await release.AssertRefusedAsync("dengine remove 4", "upgrade", archive);
 
-        // The values still ask for a restore. A pod that followed them now would be of another cluster.
+        // The values still ask for a restore. A pod that obeyed them now would belong to a different cluster.
         await writer.PutAsync();
         await release.Kubelet.FailAsync("dengine-1");
         await Api.DeleteAsync(release.PathOf("pods/dengine-1"));
@@ -186,7 +186,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.HelmAsync("install");
         using Writer writer = await release.ConnectAsync();
 
-        // With a third voter down, the write must reach the volume that will be left.
+        // With one of the three voters down, the write must reach the volume that will remain.
         await release.Kubelet.FailAsync("dengine-1");
         await release.UntilAsync(async () => await Record.ExceptionAsync(writer.PutAsync) is null);
         await release.LoseVolumesAsync("dengine-1", "dengine-3");
@@ -296,7 +296,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
     private static string SetOf(Installation release) => $"/apis/apps/v1/namespaces/{release.Space}/statefulsets/dengine";
 
-    /// <summary>As <c>kubectl delete statefulset dengine --cascade=orphan</c> does.</summary>
+    /// <summary>Deletes the StatefulSet and keeps its pods, as <c>kubectl delete statefulset dengine --cascade=orphan</c> does.</summary>
     private async Task OrphanPodsAsync(Installation release)
     {
         await Api.DeleteAsync($"{SetOf(release)}?propagationPolicy=Orphan");
@@ -320,7 +320,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         ["stringData"] = new JsonObject(files.Select(file => KeyValuePair.Create(file, (JsonNode?)File.ReadAllText(Path.Combine(release.Directory, file))))),
     });
 
-    /// <summary>Only the archive is left, as when the namespace is made anew from the same values.</summary>
+    /// <summary>Asserts that no pod becomes ready when only the archive is left, as when the namespace is recreated from the same values.</summary>
     private static async Task AssertRebuildWaitsAsync(Installation release, string[] values)
     {
         using Tool helm = release.StartHelm("install", [.. values, "--timeout", "15s"]);

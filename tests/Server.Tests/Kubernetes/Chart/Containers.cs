@@ -33,10 +33,10 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
 
     private string Namespace => $"/api/v1/namespaces/{space}";
 
-    /// <summary>All are on loopback. A pod of the StatefulSet has one by its number.</summary>
+    /// <summary>Returns a pod's loopback address. A pod of the StatefulSet gets its own, derived from its ordinal.</summary>
     public static string AddressOf(string pod) => pod is [.., '-', >= '1' and <= '7' and var number] ? $"127.0.0.1{number}" : "127.0.0.1";
 
-    /// <summary>Variables and files are read anew at each start, as the kubelet does.</summary>
+    /// <summary>Starts a container. Like the kubelet, it reads the variables and files again every time.</summary>
     public async Task<RealNode> StartAsync(JsonNode pod, JsonNode container)
     {
         string root = Path.Combine(_directory.Path, $"root-{Guid.NewGuid():N}");
@@ -71,7 +71,7 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>An image with the tag of a release is that release, where it has been built. Any other is today's program.</summary>
+    /// <summary>An image tagged with a release runs that release, if it has been built. Any other image runs the current binary.</summary>
     private static string ProgramOf(JsonNode container) =>
         ReleasedTheoryAttribute.ProgramOf(((string)container["image"]!).Split(':')[^1]) is var released && File.Exists(released) ? released : RealNode.Executable;
 
@@ -135,7 +135,7 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
         }
         else if (volume["projected"] is not null)
         {
-            // The account's own token, so the pod has only the rights that the chart gives it.
+            // This is the service account's own token, so the pod has only the permissions that the chart gives it.
             JsonNode issued = await Api.CreateAsync($"{Namespace}/serviceaccounts/{pod["spec"]!["serviceAccountName"]}/token", new JsonObject());
             Write($"{directory}/token", (string?)issued["status"]!["token"]);
             Write($"{directory}/namespace", space);

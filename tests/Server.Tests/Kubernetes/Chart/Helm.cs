@@ -29,7 +29,7 @@ internal static class Helm
     /// <param name="arguments">Its command.</param>
     public static Tool Start(string home, params string[] arguments) => new("env", ["-i", $"HOME={home}", Programs.Find(Program)!, .. arguments]);
 
-    /// <returns>What it has printed.</returns>
+    /// <returns>Helm's standard output.</returns>
     public static async Task<string> RunAsync(string home, params string[] arguments)
     {
         using Tool helm = Start(home, arguments);

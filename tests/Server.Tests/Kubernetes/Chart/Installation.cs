@@ -26,17 +26,17 @@ internal sealed class Installation : IAsyncDisposable
 
     public string Space { get; }
 
-    /// <summary>The release's. The stand-ins know only objects that are named "dengine".</summary>
+    /// <summary>The release name. The fake kubelet and containers handle only objects that are named "dengine".</summary>
     public string Name { get; set; } = "dengine";
 
     public string Chart { get; set; } = Helm.Chart;
 
     public Kubelet Kubelet { get; }
 
-    /// <summary>The node's, and that of its metrics.</summary>
+    /// <summary>The node port and the metrics port.</summary>
     public int[] Ports { get; } = FreePorts.Take(2);
 
-    /// <summary>For a test's files.</summary>
+    /// <summary>A scratch directory for the test's files.</summary>
     public string Directory => _directory.Path;
 
     /// <summary>Only the ports and two delays differ from the chart's values.</summary>
@@ -52,7 +52,7 @@ internal sealed class Installation : IAsyncDisposable
     /// <summary>The path of a collection or an object of the core API.</summary>
     public string PathOf(string what) => $"/api/v1/namespaces/{Space}/{what}";
 
-    /// <summary>An install or an upgrade.</summary>
+    /// <summary>Starts <c>helm install</c> or <c>helm upgrade</c>.</summary>
     public Tool StartHelm(string verb, params string[] arguments) =>
         Helm.Start(Directory, [verb, Name, Chart, "--kubeconfig", _kubeconfig, "--namespace", Space, "--timeout", "150s", "--set", Values, .. arguments]);
 
@@ -104,7 +104,7 @@ internal sealed class Installation : IAsyncDisposable
         await UntilNoneAsync("pods");
     }
 
-    /// <summary>As <c>kubectl apply</c> does with new objects.</summary>
+    /// <summary>Creates the manifest's objects, as <c>kubectl apply</c> does with new ones.</summary>
     public async Task ApplyAsync(string manifest)
     {
         foreach (string yaml in manifest.Split("---\n"))
@@ -114,14 +114,14 @@ internal sealed class Installation : IAsyncDisposable
         }
     }
 
-    /// <summary>As <c>kubectl delete COLLECTION -l app=dengine</c> does.</summary>
+    /// <summary>Does what <c>kubectl delete COLLECTION -l app=dengine</c> does.</summary>
     public async Task DeleteAllAsync(string collection)
     {
         await _api.DeleteAsync(PathOf($"{collection}?labelSelector=app%3Ddengine"));
         await UntilNoneAsync(collection);
     }
 
-    /// <summary>A client in another namespace, with a certificate of the chart's authority.</summary>
+    /// <summary>Creates a client in another namespace, with a certificate from the chart's CA.</summary>
     public async Task<Writer> ConnectAsync()
     {
         foreach ((string file, JsonNode? content) in (await _api.GetAsync(PathOf("secrets/dengine-authority")))["data"]!.AsObject())
@@ -134,7 +134,7 @@ internal sealed class Installation : IAsyncDisposable
     /// <summary>The directory of a claim.</summary>
     public Task<string> VolumeOfAsync(string claim) => _containers.VolumeOfAsync(claim);
 
-    /// <summary>Their machines fail, and come back with empty volumes.</summary>
+    /// <summary>Fails the pods' machines, and brings them back with empty volumes.</summary>
     public async Task LoseVolumesAsync(params string[] pods)
     {
         await Kubelet.FailAsync(pods);

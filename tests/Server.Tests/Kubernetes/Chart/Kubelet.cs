@@ -29,19 +29,19 @@ internal sealed class Kubelet : IAsyncDisposable
     /// <summary>The pods of nodes to which a Service would send a client.</summary>
     public RunningPod[] Ready => [.. _all.Where(pod => pod is { IsNode: true, IsReady: true, IsLeaving: false })];
 
-    /// <summary>The nodes that were told to stop, in order.</summary>
+    /// <summary>The nodes that were signalled to stop, in order.</summary>
     public (string Pod, int OthersReady)[] Stops => [.. _stops];
 
     public RunningPod this[string name] => _all.Last(pod => pod.Name == name);
 
-    /// <summary>The machines of these pods lose their power. They tell the API server nothing, so the pods stay ready there.</summary>
+    /// <summary>Cuts the power of these pods' machines. Nothing is reported to the API server, so the pods stay ready there.</summary>
     public Task FailAsync(params string[] pods) => InTurnAsync(() =>
     {
         _down.UnionWith(pods);
         return Task.WhenAll(pods.Select(pod => this[pod].KillAsync()));
     });
 
-    /// <summary>All machines are back.</summary>
+    /// <summary>Brings all failed machines back.</summary>
     public Task MendAsync() => InTurnAsync(() =>
     {
         _down.Clear();
@@ -72,7 +72,7 @@ internal sealed class Kubelet : IAsyncDisposable
         }
         catch (HttpRequestException refused)
         {
-            // Such as a Secret that is not there yet, or a pod that has gone meanwhile.
+            // For example, a Secret does not exist yet, or a pod has been deleted in the meantime.
             _lastRefusal = refused.Message;
         }
 

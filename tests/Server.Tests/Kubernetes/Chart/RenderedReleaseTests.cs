@@ -137,7 +137,7 @@ public sealed class RenderedReleaseTests(ChartControlPlane plane) : IClassFixtur
 
     private Task<JsonNode> SecretAsync(Installation release, string name) => Api.GetAsync(release.PathOf($"secrets/{name}"));
 
-    /// <summary>The data of the CA's Secret, and of the nodes'.</summary>
+    /// <summary>Returns the data of the CA's Secret and of the nodes' Secret.</summary>
     private async Task<string[]> CertificatesAsync(Installation release) =>
         [(await SecretAsync(release, Authority))["data"]!.ToJsonString(), (await SecretAsync(release, Node))["data"]!.ToJsonString()];
 

@@ -4,7 +4,9 @@ namespace DEngine.Server.Tests.Kubernetes.Chart;
 
 public sealed class RolloutStepTests
 {
-    /// <summary>A letter is a pod, and a capital is outdated: Follower, Leader, Not ready, Silent while Kubernetes takes it for ready, Idle, or Gone.</summary>
+    /// <summary>
+    /// Each letter is a pod, in upper case if it is outdated: Follower, Leader, Not ready, Silent (but ready according to Kubernetes), Idle, or Gone.
+    /// </summary>
     [Theory]
     [InlineData("lff", 3, "Finish")]
     [InlineData("lff", 5, "Wait")]

@@ -27,19 +27,19 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
 
     public bool IsNode { get; } = pod["spec"]!["containers"]![0]!["readinessProbe"] is not null;
 
-    /// <summary>Its node runs, has not been told to stop, and passes its probe.</summary>
+    /// <summary>Whether the pod's node runs, has not been signalled to stop, and passes its probe.</summary>
     public bool IsReady => _isReady;
 
     public bool IsLeaving => _isLeaving;
 
-    /// <summary>By all its processes.</summary>
+    /// <summary>The output of all the pod's processes.</summary>
     public string Said => string.Concat(_processes.Select(process => process.Said));
 
     private string Path => $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}/pods/{Name}";
 
     /// <summary>Takes the pod one step nearer to what the API server wants.</summary>
-    /// <param name="isDeleted">The API server has a time of deletion for it.</param>
-    /// <param name="onStop">Called before its process is told to stop.</param>
+    /// <param name="isDeleted">Whether the pod has a deletion timestamp.</param>
+    /// <param name="onStop">Called before the pod's process is signalled to stop.</param>
     public async Task StepAsync(bool isDeleted, Action<RunningPod> onStop)
     {
         if (isDeleted)
@@ -57,7 +57,7 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
         }
     }
 
-    /// <summary>As a power cut does.</summary>
+    /// <summary>Kills the pod's process, as a power cut does.</summary>
     public async Task KillAsync()
     {
         _isReady = false;

@@ -16,9 +16,9 @@ internal sealed class Writer : IDisposable
     private readonly X509Certificate2 _certificate;
     private readonly HttpClient _http;
 
-    /// <param name="service">Its URL.</param>
-    /// <param name="kubelet">Knows the pods behind it.</param>
-    /// <param name="certificates">Has ca.pem, client.pem and client-key.pem.</param>
+    /// <param name="service">The Service's URL.</param>
+    /// <param name="kubelet">Provides the Service's ready pods.</param>
+    /// <param name="certificates">The directory that contains ca.pem, client.pem and client-key.pem.</param>
     public Writer(string service, Kubelet kubelet, string certificates)
     {
         _certificate = X509Certificate2.CreateFromPemFile($"{certificates}/client.pem", $"{certificates}/client-key.pem");
@@ -68,7 +68,7 @@ internal sealed class Writer : IDisposable
         foreach (string key in _acknowledged) Assert.Equal("kept", (string?)(await GetAsync($"/get?key={key}"))["value"]);
     }
 
-    /// <summary>The addresses that clients are told.</summary>
+    /// <summary>Returns the voters' addresses, as advertised to clients.</summary>
     public async Task<string[]> VotersAsync() =>
         [.. (await GetAsync("/cluster")).Each("members").Where(member => (bool)member["voter"]!).Select(member => (string)member["address"]!)];
 
@@ -78,7 +78,7 @@ internal sealed class Writer : IDisposable
         _certificate.Dispose();
     }
 
-    /// <summary>Asks again while the cluster gives no answer.</summary>
+    /// <summary>Sends a GET, and retries after any failure other than 404.</summary>
     private async Task<JsonNode> GetAsync(string path)
     {
         (string? body, HttpRequestException? failure) = (null, null);

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Kubernetes.Support;
 
-/// <summary>Samples the memory that a container's limit cannot take back from processes. Linux keeps a peak only of all their memory, files included.</summary>
+/// <summary>Samples the memory that a container cannot reclaim from processes. Linux records a peak only for all memory, including files.</summary>
 internal sealed class AnonymousMemory : IAsyncDisposable
 {
     private readonly PeriodicTimer _timer = new(TimeSpan.FromMilliseconds(20));
@@ -11,7 +11,7 @@ internal sealed class AnonymousMemory : IAsyncDisposable
 
     public AnonymousMemory(IEnumerable<RealNode> nodes) => _peak = SampleAsync([.. nodes.Select(node => node.Id)]);
 
-    /// <returns>The most that one of them has had, in MiB.</returns>
+    /// <returns>The highest sample of any process, in MiB.</returns>
     public Task<long> StopAsync()
     {
         _timer.Dispose();

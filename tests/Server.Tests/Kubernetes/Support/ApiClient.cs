@@ -6,7 +6,8 @@ using System.Text.Json.Nodes;
 namespace DEngine.Server.Tests.Kubernetes.Support;
 
 /// <summary>
-/// The administrator's requests to one API server. None is repeated, so a test sees every failure. A refusal is an <see cref="HttpRequestException"/>.
+/// Sends the administrator's requests to one API server. None is retried, so a test sees every failure.
+/// A rejected request throws <see cref="HttpRequestException"/>.
 /// </summary>
 internal sealed class ApiClient : IDisposable
 {
@@ -41,7 +42,7 @@ internal sealed class ApiClient : IDisposable
         return response.StatusCode;
     }
 
-    /// <summary>The present version of the store. Events have no watch cache, so their list has it.</summary>
+    /// <summary>The current version of the store. Events have no watch cache, so their list carries it.</summary>
     public async Task<long> VersionAsync() => (await GetAsync($"{Objects.Events}?limit=1")).Version();
 
     /// <summary>The changes after a version.</summary>

@@ -19,7 +19,7 @@ internal sealed class ApiServer : IDisposable
             $"--etcd-servers={string.Join(',', store)}", $"--etcd-cafile={credentials.Authority}",
             $"--etcd-certfile={credentials.Client.Certificate}", $"--etcd-keyfile={credentials.Client.Key}",
 
-            // Without these it takes the machine's address. The reconciler of its own endpoints would refuse one on loopback.
+            // Without these flags it uses the machine's address. The reconciler of its own endpoints would reject a loopback address.
             "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--external-hostname=127.0.0.1", "--endpoint-reconciler-type=none",
             $"--secure-port={port}", $"--tls-cert-file={credentials.ApiServer.Certificate}", $"--tls-private-key-file={credentials.ApiServer.Key}",
             $"--token-auth-file={credentials.Tokens}", "--authorization-mode=RBAC", $"--service-account-issuer={Url}",
@@ -33,7 +33,7 @@ internal sealed class ApiServer : IDisposable
 
     public string Log => _process.Error;
 
-    /// <summary>Completes when it is ready, and has made the default namespace.</summary>
+    /// <summary>Starts an API server, and completes when it is ready and has created the default namespace.</summary>
     public static async Task<ApiServer> StartAsync(Credentials credentials, string[] store, params string[] flags)
     {
         ApiServer server = new(credentials, store, flags);

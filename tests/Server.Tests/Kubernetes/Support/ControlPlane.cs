@@ -19,7 +19,7 @@ public class ControlPlane : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // A fixture is made for skipped tests too.
+        // xUnit creates a fixture for skipped tests too.
         if (Programs.Find(ApiServer.Program) is null) return;
         await Nodes.StartAsync(StoreNodes.All);
         _server = await ApiServer.StartAsync(Credentials, Nodes.Urls, [.. Flags]);
@@ -34,7 +34,7 @@ public class ControlPlane : IAsyncLifetime
     }
 }
 
-/// <summary>The same where Events last seconds instead of an hour, and history seconds instead of five minutes.</summary>
+/// <summary>A control plane in which Events last seconds instead of an hour, and history seconds instead of five minutes.</summary>
 public sealed class ForgetfulControlPlane : ControlPlane
 {
     internal const int EventSeconds = 3;

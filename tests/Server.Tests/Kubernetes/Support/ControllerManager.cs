@@ -7,9 +7,9 @@ internal static class ControllerManager
 {
     public const string Program = "kube-controller-manager";
 
-    /// <param name="credentials">Of the server.</param>
+    /// <param name="credentials">The API server's credentials.</param>
     /// <param name="server">Its API server.</param>
-    /// <param name="controllers">Only those that a test needs, without "-controller": those for volumes look for plugins on the machine.</param>
+    /// <param name="controllers">Names without "-controller". List only those needed, as volume controllers search the machine for plugins.</param>
     public static Tool Start(Credentials credentials, ApiServer server, params string[] controllers) => new(Programs.Find(Program)!, [
         $"--kubeconfig={credentials.WriteKubeconfig(server.Url)}", "--secure-port=0", "--bind-address=127.0.0.1",
         $"--controllers=garbage-collector-controller,serviceaccount-controller{string.Concat(controllers.Select(name => $",{name}-controller"))}"]);

@@ -6,7 +6,7 @@ using DEngine.Server.Tests.Tls;
 
 namespace DEngine.Server.Tests.Kubernetes.Support;
 
-/// <summary>The files of one authority, for a store and the API servers on it, and the token of Kubernetes' administrator.</summary>
+/// <summary>Certificates from one CA for a store and its API servers, and the token of the Kubernetes administrator.</summary>
 internal sealed class Credentials : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
@@ -29,20 +29,20 @@ internal sealed class Credentials : IDisposable
 
     public string Authority { get; }
 
-    /// <summary>Of every member of the store, be it etcd or DEngine.</summary>
+    /// <summary>The certificate of every member of the store, whether etcd or DEngine.</summary>
     public (string Certificate, string Key) Member { get; }
 
-    /// <summary>What an API server shows to the store.</summary>
+    /// <summary>The certificate that an API server presents to the store.</summary>
     public (string Certificate, string Key) Client { get; }
 
-    /// <summary>What an API server shows to its own clients.</summary>
+    /// <summary>The certificate that an API server presents to its own clients.</summary>
     public (string Certificate, string Key) ApiServer { get; }
 
     public string Token { get; } = RandomNumberGenerator.GetHexString(32);
 
     public string Tokens { get; }
 
-    /// <summary>For dengine and etcdctl, which spell them alike.</summary>
+    /// <summary>The TLS flags, which are the same for dengine and etcdctl.</summary>
     public string[] ClientArguments => ["--cacert", Authority, "--cert", Client.Certificate, "--key", Client.Key];
 
     /// <returns>The file's path.</returns>
@@ -63,7 +63,7 @@ internal sealed class Credentials : IDisposable
         current-context: test
         """);
 
-    /// <summary>A client that trusts only this authority.</summary>
+    /// <summary>Creates a client that trusts only this CA.</summary>
     public HttpClient Connect(string url) => new(new SocketsHttpHandler
     {
         UseProxy = false,

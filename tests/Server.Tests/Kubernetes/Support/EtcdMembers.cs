@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Etcd.Support;
 
 namespace DEngine.Server.Tests.Kubernetes.Support;
 
-/// <summary>Three members of a real etcd that demands certificates of its clients, and etcdctl.</summary>
+/// <summary>Three members of a real etcd that requires client certificates, and etcdctl.</summary>
 internal sealed class EtcdMembers(Credentials credentials) : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
@@ -12,7 +12,7 @@ internal sealed class EtcdMembers(Credentials credentials) : IDisposable
 
     public string[] Urls { get; } = [.. FreePorts.Take(3).Select(port => $"https://127.0.0.1:{port}")];
 
-    /// <summary>After <see cref="Stop"/>, with the data that they had.</summary>
+    /// <summary>Starts the members. After <see cref="Stop"/>, they keep their data.</summary>
     public async Task StartAsync()
     {
         _running.AddRange(Urls.Select((url, member) => new Tool(Programs.Find("etcd")!, [
@@ -24,12 +24,12 @@ internal sealed class EtcdMembers(Credentials credentials) : IDisposable
         foreach (string url in Urls) await EtcdctlAsync(url, "endpoint", "health");
     }
 
-    /// <param name="url">Of one of these members, or of a node that takes the same certificates.</param>
-    /// <param name="command">Its words.</param>
+    /// <param name="url">The URL of one of these members, or of a node that accepts the same certificates.</param>
+    /// <param name="command">The etcdctl command and its arguments.</param>
     public Tool StartEtcdctl(string url, params string[] command) =>
         new(Programs.Find("etcdctl")!, ["--endpoints", url, "--dial-timeout=60s", "--command-timeout=60s", .. credentials.ClientArguments, .. command]);
 
-    /// <returns>What it has printed.</returns>
+    /// <returns>The standard output of etcdctl.</returns>
     public async Task<string> EtcdctlAsync(string url, params string[] command)
     {
         using Tool etcdctl = StartEtcdctl(url, command);

@@ -24,7 +24,7 @@ internal sealed class ObjectWatch : IAsyncDisposable
         return [.. _changes];
     }
 
-    /// <summary>410 is what makes a controller list again.</summary>
+    /// <summary>Asserts that the watch ends with 410 Gone, which makes a controller list again.</summary>
     public async Task AssertGoneAsync()
     {
         await Eventually.HoldsAsync(() => _end.IsCompleted, () => "the watch goes on");

@@ -11,12 +11,12 @@ internal static class Objects
     /// <summary>An API server lists and watches these in its watch cache.</summary>
     public const string ConfigMaps = $"{Namespace}/configmaps";
 
-    /// <summary>These have no watch cache: each list and watch goes to the store.</summary>
+    /// <summary>Events have no watch cache, so each list and watch goes to the store.</summary>
     public const string Events = $"{Namespace}/events";
 
     public const string Secrets = $"{Namespace}/secrets";
 
-    /// <summary>A ConfigMap, or with a value in base64 a Secret.</summary>
+    /// <summary>Creates a ConfigMap, or a Secret if the value is base64.</summary>
     public static JsonNode WithData(string name, string value) =>
         new JsonObject { ["metadata"] = new JsonObject { ["name"] = name }, ["data"] = new JsonObject { ["v"] = value } };
 
@@ -41,7 +41,7 @@ internal static class Objects
 
     public static JsonNode[] Items(this JsonNode list) => [.. list["items"]!.AsArray().OfType<JsonNode>()];
 
-    /// <summary>The parameter that asks for the next page; null on the last.</summary>
+    /// <summary>Returns the query parameter for the next page, or null on the last page.</summary>
     public static string? Continuation(this JsonNode page) =>
         (string?)page["metadata"]!["continue"] is { Length: > 0 } token ? $"continue={Uri.EscapeDataString(token)}" : null;
 }

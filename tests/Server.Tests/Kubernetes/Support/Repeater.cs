@@ -15,7 +15,7 @@ internal sealed class Repeater : IAsyncDisposable
     /// <param name="request">Gets a new number each time.</param>
     public Repeater(Func<int, Task> request) => _running = RunAsync(request);
 
-    /// <summary>Completes when so many more requests have succeeded.</summary>
+    /// <summary>Completes when the given number of further requests have succeeded.</summary>
     public Task ProgressAsync(int requests)
     {
         int goal = _successes + requests;

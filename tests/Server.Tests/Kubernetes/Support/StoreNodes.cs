@@ -23,7 +23,7 @@ internal sealed class StoreNodes(Credentials credentials) : IDisposable
 
     public RealNode this[int node] => _cluster[node];
 
-    /// <summary>Completes when each of these has caught up with a leader.</summary>
+    /// <summary>Starts the nodes, and completes when each has caught up with a leader.</summary>
     public async Task StartAsync(params int[] nodes)
     {
         foreach (int node in nodes) _cluster.Start(node, LargeStore.WithHeapOf(384));

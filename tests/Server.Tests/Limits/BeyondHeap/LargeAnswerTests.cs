@@ -16,7 +16,7 @@ using static DEngine.Server.Tests.Limits.BeyondHeap.LargeStore;
 
 namespace DEngine.Server.Tests.Limits.BeyondHeap;
 
-/// <summary>An answer may be larger than the heap, and no number of clients that have stopped reading harms the node or another client.</summary>
+/// <summary>A response may be larger than the heap, and no number of clients that have stopped reading harms the node or another client.</summary>
 [Collection(nameof(Flood))]
 [Trait("Size", "Long")]
 public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<LargePagedStore>, IDisposable
@@ -178,7 +178,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
         return [.. (await store.Client.RangeAsync(keys, deadline: GrpcNode.Deadline)).Kvs.Select(static entry => entry.ModRevision)];
     }
 
-    /// <summary>Completes when the head of a successful answer has come.</summary>
+    /// <summary>Completes when the headers of a successful response have arrived.</summary>
     private async Task<HttpResponseMessage> SendAsync(string path, string? body = null)
     {
         using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = body is null ? null : new StringContent(body) };

@@ -4,7 +4,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.Tests.Limits.BeyondHeap;
 
-/// <summary>A real node whose values lie on the disk, and are more than its heap. They were put in order of their keys.</summary>
+/// <summary>A real node whose values are on disk and exceed its heap. They were written in key order.</summary>
 public class LargeStore : IAsyncLifetime
 {
     internal const string Prefix = "large/";
@@ -24,7 +24,7 @@ public class LargeStore : IAsyncLifetime
 
     internal static string[] WithHeapOf(int megabytes) => ["env", $"DOTNET_GCHeapHardLimit={megabytes << 20:x}"];
 
-    /// <summary>Runs a program that has to succeed; what it has said.</summary>
+    /// <summary>Runs a program that must succeed, and returns its output.</summary>
     internal static async Task<string> RunAsync(params string[] command)
     {
         using RealNode program = RealNode.Run(command);
@@ -49,7 +49,7 @@ public class LargeStore : IAsyncLifetime
     }
 }
 
-/// <summary>The same in the default store.</summary>
+/// <summary>A large store that uses the default state machine.</summary>
 public sealed class LargePagedStore : LargeStore
 {
     protected override string Settings => "";

@@ -32,7 +32,7 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
         Assert.True((await maintenance.StatusAsync(new StatusRequest())).DbSize > Keys * ValueBytes);
     }
 
-    /// <summary>The node stands in for etcd. It also has the key by which it was found ready.</summary>
+    /// <summary>The node stands in for etcd. It also holds the key that the readiness check wrote.</summary>
     [Fact]
     public async Task An_import_takes_more_values_than_its_heap_holds_and_leaves_only_the_backup()
     {

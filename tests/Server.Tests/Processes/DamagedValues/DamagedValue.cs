@@ -2,17 +2,17 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
-/// <summary>A lone node with one checkpoint, whose pages hold a value that a test can damage. The next checkpoint is far away, and no scrub runs.</summary>
+/// <summary>A single node with one checkpoint, whose pages hold a value that a test can corrupt. No checkpoint is due, and no scrub runs.</summary>
 internal static class DamagedValue
 {
-    /// <summary>It follows all other keys.</summary>
+    /// <summary>This key sorts after all other keys.</summary>
     public const string Key = "victim";
 
     private const int EntriesBeforeCheckpoint = 60;
 
     public static string Value { get; } = string.Concat(Enumerable.Repeat("precious", 100));
 
-    /// <param name="keepsLog">The log still has the entries that the checkpoint covers.</param>
+    /// <param name="keepsLog">Whether the log still has the entries that the checkpoint covers.</param>
     public static async Task<RealCluster> StartAsync(bool keepsLog = false)
     {
         RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"""
@@ -29,7 +29,7 @@ internal static class DamagedValue
             for (int number = 0; number < EntriesBeforeCheckpoint; number++) await client.PutAsync($"other/{number}", new string('o', 5000));
             await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("snapshot_index").GetInt64() > 0);
 
-            // The log's note that it has dropped entries is durable with the next write.
+            // The log's record that it has dropped entries becomes durable with the next write.
             await client.PutAsync("last", "1");
             return cluster;
         }

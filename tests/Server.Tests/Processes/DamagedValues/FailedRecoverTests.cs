@@ -3,10 +3,10 @@ using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
-/// <summary>A recover that fails says why, and gives no advice that would destroy what may be the last copy.</summary>
+/// <summary>A failed <c>recover</c> reports the cause, and gives no advice that would destroy what may be the last copy.</summary>
 public sealed class FailedRecoverTests
 {
-    /// <summary>Runs a command when the volume has the files of the node, and room for half a copy of them.</summary>
+    /// <summary>Runs a command on a volume that has the node's files, and free space for half a copy of them.</summary>
     private const string OnShortVolume = """
         cp -a "$SAVED/." "$DATA" || exit 9
         head -c $(($(df --output=avail "$DATA" | tail -n 1) - $(du -sk "$DATA" | cut -f 1) / 2))K /dev/zero > "$DATA/filler" || exit 9

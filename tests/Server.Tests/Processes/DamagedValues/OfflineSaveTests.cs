@@ -5,7 +5,7 @@ using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
-/// <summary>The save of a stopped node's directory needs only the values that are in the saved state.</summary>
+/// <summary>Saving a stopped node's directory needs only the values that are in the saved state.</summary>
 public sealed class OfflineSaveTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();

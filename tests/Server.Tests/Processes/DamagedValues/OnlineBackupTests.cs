@@ -9,7 +9,7 @@ using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
-/// <summary>A backup is the first reader of a damaged value, and has sent bytes by then.</summary>
+/// <summary>A backup is the first reader of a corrupted value, and has already sent bytes when it reaches it.</summary>
 public sealed class OnlineBackupTests : IAsyncLifetime
 {
     private RealCluster _cluster = null!;

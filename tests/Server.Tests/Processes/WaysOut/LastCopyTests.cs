@@ -14,7 +14,7 @@ public sealed class LastCopyTests
         PagedCluster.StartAll(cluster);
         string precious = new('p', 3000);
 
-        // After the first key, the entry that adds the learner is in the log before the place of the damage.
+        // The first key ensures that the entry that adds the learner comes before the corruption in the log.
         foreach ((string key, string value) in new[] { ("first", "1"), ("precious", precious) })
         {
             await cluster.PutAsync(key, value);
@@ -44,7 +44,7 @@ public sealed class LastCopyTests
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, $"{RealCluster.Quick}\n[raft.persistence]\nstrategy = \"MemFirst\"");
         await PagedCluster.KillAllAsync(cluster);
 
-        // A test cannot cut the power, and the note of a failed sync tells a start the same.
+        // A test cannot cut the power, but the marker of a failed sync has the same effect at startup.
         for (int node = 1; node <= 3; node++) await File.WriteAllBytesAsync(Path.Combine(cluster.DataOf(node), UnsyncedLossMarker.Name), []);
         cluster.Start(1);
         cluster.Start(2);

@@ -3,7 +3,7 @@ using static DEngine.Server.Tests.Processes.WaysOut.PagedCluster;
 
 namespace DEngine.Server.Tests.Processes.WaysOut;
 
-/// <summary>The steps of docs/operating/recovery.md for a page that is missing, damaged, or cannot be read.</summary>
+/// <summary>The steps of docs/operating/recovery.md for a page that is missing, corrupted or unreadable.</summary>
 public sealed class MissingPageTests
 {
     [Fact]
@@ -162,7 +162,7 @@ public sealed class MissingPageTests
     private static Task<Session> AcceptLossAsync(RealCluster cluster, int node, params string[] flags) =>
         UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.Patience.TotalSeconds}"]);
 
-    /// <summary>A node refuses the order until every member has answered it.</summary>
+    /// <summary>Retries an admin request that the node rejects until every member has responded to that node.</summary>
     private static async Task<Session> UntilHeardAsync(string[] order)
     {
         Session? answer = null;

@@ -8,7 +8,7 @@ internal static class PagedCluster
 {
     public const int Keys = 100;
 
-    /// <summary>It is in the log only.</summary>
+    /// <summary>This key is only in the log, and in no page.</summary>
     public const string LastKey = "last";
 
     private const int EntriesPerCheckpoint = 30;
@@ -28,7 +28,7 @@ internal static class PagedCluster
 
     public static DEngineClient ClientOf(RealCluster cluster) => DamagedValues.DamagedValue.ClientOf(cluster);
 
-    /// <param name="cluster">Has <see cref="Settings"/>, and is started here.</param>
+    /// <param name="cluster">A cluster with <see cref="Settings"/>, which this method starts.</param>
     /// <param name="before">Writes further keys into the first page.</param>
     public static async Task FillAsync(RealCluster cluster, Func<DEngineClient, Task>? before = null)
     {
@@ -55,7 +55,7 @@ internal static class PagedCluster
         for (int node = 1; node <= cluster.Addresses.Count; node++) await cluster[node].KillAsync();
     }
 
-    /// <summary>The path of the page that has a text.</summary>
+    /// <summary>Returns the path of the page that contains the text.</summary>
     public static string PageWith(RealCluster cluster, int node, string text) =>
         Directory.GetFiles(cluster.DataOf(node), "*.page").Single(path => File.ReadAllBytes(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
@@ -75,10 +75,10 @@ internal static class PagedCluster
             .Select(static path => $"{Path.GetFileName(path)} {Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path)))}"),
     ];
 
-    /// <returns>Null: the key does not exist.</returns>
+    /// <returns>The value, or null if the key does not exist.</returns>
     public static async Task<string?> ValueAsync(DEngineClient client, string key) => await client.GetAsync(key) is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
 
-    /// <summary>The numbers of the keys that the cluster does not have with their values.</summary>
+    /// <summary>Returns the numbers of the keys that are missing or have the wrong value.</summary>
     public static async Task<List<int>> FindMissingAsync(RealCluster cluster)
     {
         await using DEngineClient client = ClientOf(cluster);
@@ -91,7 +91,7 @@ internal static class PagedCluster
         return missing;
     }
 
-    /// <summary>Begins a cluster of one node with a backup.</summary>
+    /// <summary>Restores a backup into a single-node cluster, and starts it.</summary>
     public static async Task RestoreAsync(RealCluster empty, string backup)
     {
         Session restored = await Session.Run("snapshot", "restore", backup, "--config", empty.Configure(1));

@@ -5,7 +5,7 @@ using static DEngine.Server.Tests.Processes.WaysOut.PagedCluster;
 
 namespace DEngine.Server.Tests.Processes.WaysOut;
 
-/// <summary><c>snapshot save --salvage</c> on the directory of a lone node. Each test restores what was saved.</summary>
+/// <summary><c>snapshot save --salvage</c> on the directory of a single node.</summary>
 public sealed class SalvageTests : IDisposable
 {
     private readonly RealCluster _damaged = new(Settings, nodes: 1), _restored = new(RealCluster.Quick, nodes: 1);

@@ -2,7 +2,9 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>Changes of members as the manual describes them, one at a time. Each order is repeated until it is done, because other faults go on meanwhile.</summary>
+/// <summary>
+/// Membership changes as the manual describes them, one at a time. Each admin request is retried until it succeeds, because other faults continue.
+/// </summary>
 internal sealed class MemberChanges(TortureCluster cluster, CancellationToken abort)
 {
     /// <summary>A voter loses its disk, and is replaced.</summary>
@@ -10,7 +12,8 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     {
         await StartEmptyAsync(node);
 
-        // If the answer is lost, the leader's refusal of the repeat shows that it is done. The node's own role does not: a learner is a ready follower too.
+        // If the response is lost, the leader's rejection of the retry shows success.
+        // The node's own role does not, because a learner is a ready follower too.
         await OrderAsync(["replace", $"{node.Id}"], refusalIfDone: "nothing to replace");
     }
 
@@ -44,7 +47,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         }
     }
 
-    /// <summary>A node needs room to make its directory, so its disk is not filled until it answers.</summary>
+    /// <summary>Starts a node with an empty disk. The disk is not filled until the node responds, because it needs space for its directory.</summary>
     private async Task StartEmptyAsync(TortureNode node)
     {
         await node.DiskTurn.WaitAsync(abort);

@@ -1,10 +1,10 @@
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>Brings about the faults. Each family has a lane of its own with random pauses, so faults overlap by chance. A fault heals what it has broken.</summary>
-/// <param name="cluster">Its victim.</param>
+/// <summary>Injects the faults. Each family has its own lane with random pauses, so faults overlap by chance. Each fault heals itself.</summary>
+/// <param name="cluster">The cluster under test.</param>
 /// <param name="tally">Counts faults and overlaps.</param>
 /// <param name="note">Gets a line when a fault begins or ends.</param>
-/// <param name="abort">The run has failed.</param>
+/// <param name="abort">Cancelled when the run has failed.</param>
 internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string> note, CancellationToken abort)
 {
     private const string Kill = "kill", Freeze = "freeze", Partition = "partition", FullDisk = "full disk", Members = "members";
@@ -24,11 +24,11 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
 
     public static IEnumerable<string> LanesOf(TorturePlan plan) => Kinds.Keys.Where(lane => lane != FullDisk || plan.WhyNoFullDisks is null);
 
-    /// <summary>What a long run must have counted.</summary>
+    /// <summary>The faults and overlaps that a long run must have counted.</summary>
     public static IEnumerable<(string Group, string Name)> ExpectedOf(TorturePlan plan) => LanesOf(plan).SelectMany(lane => Kinds[lane].Select(kind => (Tally.Faults, kind))
         .Concat(LanesOf(plan).Where(other => other != lane).Select(other => (Tally.Overlaps, Pair(lane, other))))).Distinct();
 
-    /// <summary>One lane until it is told to stop, and one fault at least.</summary>
+    /// <summary>Runs one lane until it is stopped, and injects at least one fault.</summary>
     public async Task RunAsync(string lane, Random random, TimeSpan pauseMax, CancellationToken stop)
     {
         int turn = random.Next(Kinds[lane].Length);
@@ -93,7 +93,7 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
         return [.. nodes.OrderBy(node => node == leader ? 0 : node.IsUp && node.ProcessTurn.CurrentCount > 0 ? 1 : 2)];
     }
 
-    /// <summary>Turns are taken in the order of ids, so that two faults cannot wait for each other.</summary>
+    /// <summary>The nodes' locks are taken in id order, so that two faults cannot deadlock.</summary>
     private async Task WithProcessesAsync(TortureNode[] victims, Func<TortureNode, Task> harm, Func<Task> lasting, Func<TortureNode, Task> heal)
     {
         foreach (TortureNode node in victims.OrderBy(node => node.Id)) await node.ProcessTurn.WaitAsync(abort);

@@ -6,12 +6,12 @@ using System.Net.Sockets;
 namespace DEngine.Server.Tests.Torture.Faults;
 
 /// <summary>
-/// Stands at a node's address in the membership, so partitions need no root. A node sends its messages on connections that it has opened itself, and so a cut
-/// works one way. Bytes wait while their link is cut, as they do in TCP.
+/// A proxy at a node's address in the membership, so that partitions need no root privileges. A node sends its messages on connections that it has
+/// opened itself, so a cut is one-way. Bytes wait while their link is cut, as they do in TCP.
 /// </summary>
 internal sealed class PeerProxy : IDisposable
 {
-    /// <summary>Where a client hello has the sender's node id (docs/internals/wire-format.md).</summary>
+    /// <summary>The offset of the sender's node id in a client hello (docs/internals/wire-format.md).</summary>
     private const int SenderOffset = 12;
 
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -28,7 +28,7 @@ internal sealed class PeerProxy : IDisposable
 
     public string Address { get; }
 
-    /// <summary>From now on the node hears from all peers but these.</summary>
+    /// <summary>From now on the node receives messages from all peers except these.</summary>
     public void Cut(params IEnumerable<int> senders) => _cutSenders = [.. senders];
 
     public void Dispose()
@@ -42,7 +42,7 @@ internal sealed class PeerProxy : IDisposable
         while (true) _ = ForwardAsync(await _listener.AcceptAsync(closing), nodePort, closing);
     }
 
-    /// <summary>An error at either end closes both, and concerns no one else.</summary>
+    /// <summary>An error at either end closes both ends, and affects no other connection.</summary>
     private async Task ForwardAsync(Socket accepted, int nodePort, CancellationToken closing)
     {
         using NetworkStream near = new(accepted, ownsSocket: true);

@@ -4,7 +4,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>Four machines, of which three vote, and an archive. The nodes are the server until <see cref="RunsApplication"/> is set.</summary>
+/// <summary>Four machines, of which three vote, and an archive. The nodes run the server until <see cref="RunsApplication"/> is set.</summary>
 internal sealed class TortureCluster : IDisposable
 {
     /// <summary>A sixteenth of the memory budget.</summary>
@@ -38,10 +38,10 @@ internal sealed class TortureCluster : IDisposable
     /// <summary>A further machine for the restore, which no client of the cluster knows.</summary>
     public TortureNode Restored { get; }
 
-    /// <summary>As the last change of members has left them.</summary>
+    /// <summary>The voters after the last membership change.</summary>
     public ImmutableList<TortureNode> Voters { get => _voters; set => _voters = value; }
 
-    /// <summary>From now on a node starts as the <see cref="Application"/>.</summary>
+    /// <summary>Whether nodes start as the <see cref="Application"/> from now on.</summary>
     public bool RunsApplication { get; set; }
 
     public async Task FormAsync(CancellationToken abort)
@@ -62,7 +62,7 @@ internal sealed class TortureCluster : IDisposable
     public Task<Session> OrderAsync(params string[] arguments) =>
         Session.Run([.. arguments, "--endpoints", string.Join(',', Voters.OrderBy(node => !node.IsUp).Select(node => node.Address)), "--timeout", "10"]);
 
-    /// <summary>A node that says at once that it leads; null: none does.</summary>
+    /// <summary>Returns a node that reports within 500 ms that it is the leader, or null if none does.</summary>
     public async Task<TortureNode?> FindLeaderAsync()
     {
         Task<JsonNode?>[] views = [.. Nodes.Select(node => node.AskAsync("/cluster?view=own"))];

@@ -13,9 +13,9 @@ internal sealed class TortureNode : IDisposable
     private RealNode? _process;
     private bool _isDisposed;
 
-    /// <param name="id">Of the node.</param>
-    /// <param name="directory">For its configuration and its log.</param>
-    /// <param name="hasSmallDisk">Its disk can be filled.</param>
+    /// <param name="id">The node id.</param>
+    /// <param name="directory">The directory for its configuration and its log.</param>
+    /// <param name="hasSmallDisk">Whether its disk can be filled.</param>
     public TortureNode(int id, string directory, bool hasSmallDisk)
     {
         int port = FreePorts.Take(1)[0];
@@ -26,7 +26,7 @@ internal sealed class TortureNode : IDisposable
 
     public int Id { get; }
 
-    /// <summary>Where clients reach it, past its proxy.</summary>
+    /// <summary>The address at which clients reach the node, bypassing its proxy.</summary>
     public string Address { get; }
 
     public PeerProxy Proxy { get; }
@@ -36,13 +36,13 @@ internal sealed class TortureNode : IDisposable
     /// <summary>A fault holds this while it has the process down or frozen.</summary>
     public SemaphoreSlim ProcessTurn { get; } = new(1);
 
-    /// <summary>A fault holds this while it has the disk full, or needs room on it.</summary>
+    /// <summary>A fault holds this while it keeps the disk full, or needs free space on it.</summary>
     public SemaphoreSlim DiskTurn { get; } = new(1);
 
     public bool IsUp => _process is not null;
 
     /// <summary>Writes its configuration.</summary>
-    /// <param name="voters">With this node as a learner unless it is among them.</param>
+    /// <param name="voters">The voters. This node is added as a learner unless it is one of them.</param>
     /// <param name="settings">More fields of <c>[cluster]</c>, and more sections.</param>
     public string Configure(IReadOnlyCollection<TortureNode> voters, string settings)
     {
@@ -70,7 +70,7 @@ internal sealed class TortureNode : IDisposable
         }
     }
 
-    /// <summary>With kill -9, or in order.</summary>
+    /// <summary>Stops the process, with kill -9 or gracefully.</summary>
     public async Task StopAsync(bool kills = true)
     {
         ThrowIfEnded();
@@ -97,7 +97,7 @@ internal sealed class TortureNode : IDisposable
         }
     }
 
-    /// <summary>What it answers to a GET; null: no success.</summary>
+    /// <summary>Returns the node's response to a GET, or null if the request fails.</summary>
     public async Task<JsonNode?> AskAsync(string path)
     {
         try

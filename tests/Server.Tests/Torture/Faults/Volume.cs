@@ -2,7 +2,10 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>A node's disk: a plain directory, or a <see cref="SmallDisk"/> that can be filled. An idle process keeps that, so it outlives the node's processes.</summary>
+/// <summary>
+/// A node's disk, which is a plain directory or a <see cref="SmallDisk"/> that can be filled. An idle process holds the mount, so that it outlives
+/// the node's processes.
+/// </summary>
 internal sealed class Volume : IDisposable
 {
     private const int Megabytes = 256;

@@ -21,10 +21,10 @@ internal enum CallKind
     /// <summary>One batch of a watch.</summary>
     Watch,
 
-    /// <summary>To the service.</summary>
+    /// <summary>A command to the service.</summary>
     Command,
 
-    /// <summary>To the service.</summary>
+    /// <summary>A query to the service.</summary>
     Query,
 }
 
@@ -35,21 +35,23 @@ internal enum Outcome
     Unknown,
 }
 
-/// <summary>How a call has ended.</summary>
-/// <param name="Outcome">A read without an answer is unknown too.</param>
-/// <param name="Text">The answer in the words of <see cref="Texts"/>, or the error's code. Null: a transaction is done, but its entries were unavailable.</param>
-/// <param name="Revision">The revision that it has made or read. For the service, the count of the ledger's entries.</param>
-/// <param name="HasChanged">It says that it has made that revision.</param>
+/// <summary>The result of a call.</summary>
+/// <param name="Outcome">The outcome. A read without a response is unknown too.</param>
+/// <param name="Text">
+/// The response as <see cref="Texts"/> formats it, or the error code. Null if a transaction was applied but its entries were unavailable.
+/// </param>
+/// <param name="Revision">The revision that the call created or read. For the service, the number of ledger entries.</param>
+/// <param name="HasChanged">Whether the response reports that the call created that revision.</param>
 internal sealed record Answer(Outcome Outcome, string? Text, long Revision = 0, bool HasChanged = false);
 
-/// <summary>One request and its answer.</summary>
-/// <param name="Number">Its values and its lease are named after it.</param>
-/// <param name="Kind">What it asks.</param>
-/// <param name="Face">The way in.</param>
-/// <param name="Node">The node that it is sent to; 0: the client chooses.</param>
+/// <summary>One request and its response.</summary>
+/// <param name="Number">A unique number, after which the call's values and lease are named.</param>
+/// <param name="Kind">The kind of request.</param>
+/// <param name="Face">The front end that it uses.</param>
+/// <param name="Node">The node that it is sent to, or 0 if the client chooses.</param>
 internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Node)
 {
-    /// <summary>What it does to keys. A plain get, put or delete is described as a transaction, and sent as itself.</summary>
+    /// <summary>The call's operations on keys. A plain get, put or delete is described as a transaction, but sent as itself.</summary>
     public Txn? Request { get; init; }
 
     public long Lease { get; init; }
@@ -57,14 +59,14 @@ internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Nod
     /// <summary>The time to live of a lease, or the delay of a command's timer.</summary>
     public TimeSpan Duration { get; init; }
 
-    /// <summary>Of a watch's batch: the watch, and the revision up to which it had delivered everything before.</summary>
+    /// <summary>For a watch batch, the watch and the revision up to which it had already delivered everything.</summary>
     public (KeyRange Keys, KeyWatchOptions Options, long After) Watch { get; init; }
 
     public TimeSpan Began { get; set; }
 
     public TimeSpan Ended { get; set; }
 
-    /// <summary>The highest revision that a linearizable call had answered with when this one began.</summary>
+    /// <summary>The highest revision that a linearizable call had returned when this one began.</summary>
     public long Floor { get; set; }
 
     public Answer Answer { get; set; } = new(Outcome.Unknown, null);

@@ -1,18 +1,18 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>One revision as a watch of all keys has seen it.</summary>
-/// <param name="Revision">Its number.</param>
+/// <param name="Revision">The revision number.</param>
 /// <param name="Changes">Its events.</param>
-/// <param name="SeenAt">It was committed by then.</param>
-/// <param name="FollowsGap">Revisions before it were compacted before any watch had them, and the changes are a put of each key that exists.</param>
+/// <param name="SeenAt">A time by which the revision was committed.</param>
+/// <param name="FollowsGap">Whether earlier revisions were compacted before any watch saw them. The changes then put each existing key.</param>
 internal sealed record Sighting(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
 {
     public override string ToString() => $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
 }
 
-/// <summary>Records calls and revisions from any thread, and hands them to a judge.</summary>
+/// <summary>Records calls and revisions from any thread, and hands them to a checker.</summary>
 /// <param name="clock">The time since the run began.</param>
-/// <param name="file">Gets a line for each.</param>
+/// <param name="file">Gets a line for each call and revision.</param>
 internal sealed class History(Func<TimeSpan> clock, TextWriter file)
 {
     private readonly Lock _gate = new();
@@ -63,7 +63,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
         }
     }
 
-    /// <summary>The calls that have ended since the last time, in that order, and the revisions that no call still under way can have made.</summary>
+    /// <summary>Takes the calls that have ended since the last take, in order, and the revisions that no pending call can have created.</summary>
     public (List<Call> Calls, List<Sighting> Sightings) Take()
     {
         lock (_gate)

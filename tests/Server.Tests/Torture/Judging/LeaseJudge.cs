@@ -1,6 +1,8 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>A lease never ends early, ends with all its keys, and does not return. It may end late, so only the end of the run has a bound for that.</summary>
+/// <summary>
+/// Checks that a lease never ends early, ends with all its keys, and does not come back. It may end late, which only the end of the run bounds.
+/// </summary>
 internal sealed class LeaseJudge
 {
     /// <summary>The cluster counts in whole milliseconds.</summary>
@@ -8,7 +10,7 @@ internal sealed class LeaseJudge
 
     private readonly Dictionary<long, Lease> _leases = [];
 
-    /// <summary>Notes what a call says of its lease's life. Callers use a lease only after its grant was acknowledged.</summary>
+    /// <summary>Records what a call implies about its lease's lifetime. Callers use a lease only after its grant was acknowledged.</summary>
     public void Admit(Call call)
     {
         if (call.Lease == 0) return;
@@ -18,7 +20,7 @@ internal sealed class LeaseJudge
         if (call.Kind is CallKind.Grant or CallKind.Renew && call.Began + call.Duration > lease.LivesUntil) lease.LivesUntil = call.Began + call.Duration;
     }
 
-    /// <param name="call">It is done or refused.</param>
+    /// <param name="call">A call that succeeded or was rejected.</param>
     /// <param name="state">The model at some time after the call's end.</param>
     public void Judge(Call call, Model state)
     {

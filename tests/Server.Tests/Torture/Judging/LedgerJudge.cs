@@ -1,16 +1,16 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>One event of the <see cref="Ledger"/> as its reader has seen it.</summary>
-/// <param name="Number">Of the command's call; negative for that command's timer or call.</param>
-/// <param name="SeenAt">It was committed by then.</param>
+/// <param name="Number">The number of the command's call, negated for the event of that command's timer or call.</param>
+/// <param name="SeenAt">A time by which the event was committed.</param>
 internal readonly record struct LedgerEntry(long Number, TimeSpan SeenAt);
 
-/// <summary>Judges the service when the run is over. Its events give the order of its commands, as revisions do for the store.</summary>
+/// <summary>Checks the service when the run is over. Its events give the order of its commands, as revisions do for the store.</summary>
 internal static class LedgerJudge
 {
     /// <param name="calls">All commands and queries.</param>
     /// <param name="entries">All events, read after the last timer has fired.</param>
-    /// <param name="tally">Counts the answers.</param>
+    /// <param name="tally">Counts the responses.</param>
     /// <returns>The state that the service must have.</returns>
     public static Ledger.Head Judge(IReadOnlyList<Call> calls, IReadOnlyList<LedgerEntry> entries, Tally tally)
     {

@@ -2,7 +2,7 @@ namespace DEngine.Server.Tests.Torture.Judging;
 
 public sealed class LedgerJudgeTests
 {
-    /// <summary>Command 1 is acknowledged and has a timer of 1 s, command 2 has an unknown outcome, command 3 is refused, and a query follows.</summary>
+    /// <summary>Command 1 is acknowledged and has a 1 s timer, 2 has an unknown outcome, 3 is rejected, and a query follows.</summary>
     [Theory]
     [InlineData(new long[] { 1, 2, -1 }, 1, 2, null)]
     [InlineData(new long[] { 1, -1 }, 1, 2, null)]

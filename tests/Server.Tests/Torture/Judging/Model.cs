@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>The keys at one revision, and what a transaction does to them, as docs/guides/store.md says. It shares no logic with the store.</summary>
+/// <summary>The keys at one revision, and a transaction's effect on them per docs/guides/store.md. It shares no logic with the store.</summary>
 internal sealed class Model(ImmutableSortedDictionary<string, Row> rows)
 {
     public static Model Empty { get; } = new(ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal));
@@ -17,14 +17,14 @@ internal sealed class Model(ImmutableSortedDictionary<string, Row> rows)
     public Model With(IEnumerable<Change> changes) =>
         new(changes.Aggregate(rows, (result, change) => change.Now is null ? result.Remove(change.Key) : result.SetItem(change.Key, change.Now)));
 
-    /// <summary>The answer to a transaction that runs as this revision, and its changes in order.</summary>
+    /// <summary>Returns the response of a transaction that runs as this revision, and its changes in order.</summary>
     public (string Answer, List<Change> Changes) Run(Txn transaction, long revision)
     {
         List<Change> changes = [];
         return (Run(transaction, revision, changes), changes);
     }
 
-    /// <summary>Conditions see this state, and operations also the changes before them.</summary>
+    /// <summary>Conditions see this state. Operations also see the changes of the operations before them.</summary>
     private string Run(Txn transaction, long revision, List<Change> changes)
     {
         bool succeeded = transaction.Conditions.All(Holds);

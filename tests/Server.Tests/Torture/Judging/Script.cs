@@ -2,7 +2,7 @@ using DEngine.Server.Tests.Faces;
 
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>A history written by hand, for the tests of the judges. Each call ends before the next begins, and each step takes a millisecond.</summary>
+/// <summary>A scripted history for the tests of the checkers. Each call ends before the next begins, and each step takes a millisecond.</summary>
 internal sealed class Script
 {
     private readonly History _history;
@@ -17,7 +17,7 @@ internal sealed class Script
 
     public Tally Tally { get; } = new();
 
-    /// <summary>What the judge finds wrong; null: nothing.</summary>
+    /// <summary>Returns the violation that the checker finds, or null if there is none.</summary>
     public static string? VerdictOf(Action judge) => Record.Exception(judge) is { } error ? Assert.IsType<WrongAnswerException>(error).What : null;
 
     public static string? VerdictOnStore(Action<Script> play)
@@ -47,7 +47,7 @@ internal sealed class Script
     }
 
     /// <summary>A put without its event.</summary>
-    /// <returns>The row that it makes if it is applied at that revision.</returns>
+    /// <returns>The row that the put creates if it is applied at that revision.</returns>
     public Row SendPut(string key, long revision, Outcome outcome, Row? over = null, long lease = 0)
     {
         Row row = new(key, NextValue, revision, over?.CreateRevision ?? revision, (over?.Version ?? 0) + 1, lease);

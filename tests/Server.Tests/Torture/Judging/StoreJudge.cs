@@ -4,8 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>
-/// Judges the store while the run goes on. Revisions give the order of all writes, so nothing is searched: each revision must be what the model makes of one call,
-/// or the end of leases. Every other answer must be the model's at its revision, and no older than what was answered before the call began.
+/// Checks the store during the run. Revisions give the order of all writes, so no search is needed. Each revision must be the model's result for one
+/// call, or the end of leases. Every other response must match the model at its revision, and be no older than the responses before the call began.
 /// </summary>
 internal sealed class StoreJudge(History history, Tally tally)
 {
@@ -18,10 +18,10 @@ internal sealed class StoreJudge(History history, Tally tally)
     /// <summary>Writes with an unknown outcome, until they take effect.</summary>
     private readonly List<Call> _unknown = [];
 
-    /// <summary>Calls that have ended. Each waits for a write that began after its end, because it can have seen every revision before that write's.</summary>
+    /// <summary>Calls that have ended. Each waits for a write that began later, because it may have seen any revision before that write.</summary>
     private readonly Queue<Call> _waiting = [];
 
-    /// <summary>The model after the last revision that was judged.</summary>
+    /// <summary>The model after the last revision that was checked.</summary>
     public Model State => _timeline.Now;
 
     /// <exception cref="WrongAnswerException">Something that has been recorded is wrong.</exception>
@@ -79,7 +79,10 @@ internal sealed class StoreJudge(History history, Tally tally)
         tally.Add(Tally.Unjudged, "gaps in the watched history");
     }
 
-    /// <summary>Every write but a plain delete begins with a value that names it. Unknown deletes of one key are alike, so the oldest is taken.</summary>
+    /// <summary>
+    /// Finds the call that wrote a revision. Every write except a plain delete begins with a value that names it. Deletes of one key with an unknown
+    /// outcome are interchangeable, so the oldest is taken.
+    /// </summary>
     private Call? TakeWriter(Sighting sighting)
     {
         if (_claims.Remove(sighting.Revision, out Call? claimant)) return claimant;
@@ -118,7 +121,7 @@ internal sealed class StoreJudge(History history, Tally tally)
         tally.Add(Tally.LeaseEnds);
     }
 
-    /// <param name="call">It is done or refused.</param>
+    /// <param name="call">A call that succeeded or was rejected.</param>
     /// <param name="ceiling">The highest revision that it can have seen.</param>
     private void Judge(Call call, long ceiling)
     {
@@ -140,7 +143,7 @@ internal sealed class StoreJudge(History history, Tally tally)
         else tally.Add(Tally.Unjudged, "answers");
     }
 
-    /// <summary>Also a write that says that it has changed nothing.</summary>
+    /// <summary>Checks a read, or a write that reports that it changed nothing.</summary>
     private bool JudgeRead(Call call)
     {
         long revision = call.Answer.Revision;
@@ -150,7 +153,7 @@ internal sealed class StoreJudge(History history, Tally tally)
         return true;
     }
 
-    /// <summary>The answer does not say which state it shows, so any state during the call will do.</summary>
+    /// <summary>Checks a response that does not identify the state it shows, so any state during the call is acceptable.</summary>
     private bool JudgeWithoutRevision(Call call, long ceiling, Func<Model, string> read)
     {
         if (_timeline.Between(call.Floor, ceiling) is not { } moments) return false;

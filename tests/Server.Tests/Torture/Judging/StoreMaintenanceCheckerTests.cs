@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>Each test has a right history, which must pass, and the same with one thing doctored.</summary>
+/// <summary>Each test has a correct history, which must pass, and the same history with one thing falsified.</summary>
 public sealed class StoreMaintenanceCheckerTests
 {
     private const long Lease = 7;

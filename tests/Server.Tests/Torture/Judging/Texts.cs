@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>Requests and answers as text. The judge compares the text of an answer with that of the model, and a failure shows both.</summary>
+/// <summary>Formats requests and responses as text. The checker compares a response's text with the model's, and a failure shows both.</summary>
 internal static class Texts
 {
     public static string List<T>(IEnumerable<T> items) => $"[{string.Join(", ", items)}]";

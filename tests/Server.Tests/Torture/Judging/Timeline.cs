@@ -1,12 +1,12 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>The model after one revision.</summary>
-/// <param name="Revision">It holds from here to the next moment.</param>
+/// <param name="Revision">The revision from which the state holds, until the next moment.</param>
 /// <param name="State">The keys.</param>
-/// <param name="Changes">Of that revision, with their previous rows. Null: the revisions before it were compacted unseen.</param>
+/// <param name="Changes">The revision's changes with their previous rows, or null if earlier revisions were compacted unseen.</param>
 internal sealed record Moment(long Revision, Model State, IReadOnlyList<Change>? Changes);
 
-/// <summary>The model's past, as far back as a call asks.</summary>
+/// <summary>The model's recent history, long enough for the revisions that calls ask for.</summary>
 internal sealed class Timeline
 {
     private const int MomentsMin = 20_000;
@@ -23,7 +23,7 @@ internal sealed class Timeline
         if (_moments.Count > 2 * MomentsMin) _moments.RemoveRange(0, MomentsMin);
     }
 
-    /// <summary>The moment that holds at one revision, and those that follow up to another; null: some of them are not known.</summary>
+    /// <summary>Returns the moment that holds at the first revision and the later ones up to the last, or null if some are unknown.</summary>
     public List<Moment>? Between(long first, long last)
     {
         (int from, int to) = (IndexAt(first), IndexAt(Math.Max(first, last)));

@@ -12,11 +12,11 @@ internal static class Values
 
     private static readonly byte[] Filler = new Random(0).GetItems("abcdefghijklmnopqrstuvwxyz0123456789"u8, 2 * BytesMax);
 
-    /// <summary>A value that differs from all others in its head: the call's number, and which of the call's values it is.</summary>
+    /// <summary>Creates a value with a unique head, which consists of the call's number and the value's position within the call.</summary>
     public static byte[] Make(long call, int part = 0, int fillerBytes = 0) =>
         [.. Encoding.ASCII.GetBytes($"{call:D9}.{part:D2}"), .. Filler.AsSpan((int)(((call * 7919) + part) % BytesMax), fillerBytes)];
 
-    /// <summary>The head, and length and hash of the rest. Tags sort as their values do, because heads differ.</summary>
+    /// <summary>Returns the value's head, the length of the rest, and a hash. Tags sort as their values do, because heads differ.</summary>
     public static string TagOf(ReadOnlySpan<byte> value)
     {
         if (value.Length <= HeadBytes) return Encoding.ASCII.GetString(value);

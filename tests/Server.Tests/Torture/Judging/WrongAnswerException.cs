@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
-/// <summary>The cluster has broken a promise.</summary>
+/// <summary>The cluster has violated one of its guarantees.</summary>
 internal sealed class WrongAnswerException(string what, object subject, string expected, string? actual)
     : Exception($"{what}\n  in:       {subject}\n  expected: {expected}\n  actual:   {actual}")
 {

@@ -59,7 +59,7 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         return RecordAsync(call, Txn.Do(Txn.Put(key, value)), async () => new(true, await Store.PutAsync(Utf8(key), value.AsMemory()), [new(TxnResponseKind.Put, [])]));
     }
 
-    /// <summary>A linearizable read, which a node answers from its own copy.</summary>
+    /// <summary>Sends a linearizable read, which a node serves from its own copy.</summary>
     public Task<Answer> RangeAsync(KeyRange keys) => RangeAsync(NewCall(CallKind.Range), keys, new());
 
     private static ReadOnlyMemory<byte> Utf8(string key) => System.Text.Encoding.UTF8.GetBytes(key);

@@ -20,7 +20,7 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
         return End(call, await AskAsync(call, query, service => service.QueryAsync(query)));
     }
 
-    /// <summary>The native client repeats a command with an unknown outcome under its idempotency key.</summary>
+    /// <summary>Sends a command. Over the native client, one with an unknown outcome is retried under its idempotency key.</summary>
     public async Task<Answer> EnterAsync()
     {
         int delayMs = random.Next(4) == 0 ? random.Next(1, 3000) : 0;

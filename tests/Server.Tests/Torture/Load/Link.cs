@@ -4,17 +4,17 @@ using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture.Load;
 
-/// <summary>One face of one node, or the native client of all nodes. It turns errors into outcomes, and serves one call at a time.</summary>
+/// <summary>One front end of one node, or the native client of all nodes. It turns errors into outcomes, and serves one call at a time.</summary>
 /// <param name="face">Native, HTTP or gRPC.</param>
-/// <param name="node">0: the client chooses.</param>
-/// <param name="addresses">One, unless the client chooses.</param>
+/// <param name="node">The node id, or 0 if the client chooses.</param>
+/// <param name="addresses">A single address, unless the client chooses the node.</param>
 internal sealed class Link(Face face, int node, params string[] addresses) : IDisposable
 {
     public static readonly Face[] Faces = [Face.Native, Face.Http, Face.Grpc];
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>These promise that nothing was written.</summary>
+    /// <summary>The error codes that guarantee that nothing was written.</summary>
     private static readonly string[] Refusals =
     [
         ErrorCodes.NoLeader, ErrorCodes.NotReady, ErrorCodes.Overloaded, ErrorCodes.StorageFull, ErrorCodes.LeaseNotFound, ErrorCodes.Compacted,
@@ -41,12 +41,12 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
         _ => new DEngineClient(new DEngineClientOptions { Endpoints = addresses, DiscoversMembers = false, RequestTimeout = RequestTimeout }),
     };
 
-    /// <summary>What an error says of its call; null: no fault of the run explains that error.</summary>
+    /// <summary>Maps an error to the outcome of its call, or to null if no fault of the run explains that error.</summary>
     public static Answer? AnswerOf(Exception error) => error switch
     {
         DEngineException { Code: var code } when Refusals.Contains(code) => new(Outcome.Refused, code),
 
-        // The service's calls begin when the last node's new process is launched, which may be before that node has told the others of its code.
+        // The service's calls begin when the last node's new process is launched, which may be before that node has reported its code to the others.
         InvalidRequestException { Message: var text }
             when text.Contains(" does not have ", StringComparison.Ordinal) && text.EndsWith("Update that node first.", StringComparison.Ordinal) =>
             new(Outcome.Refused, "a node is not updated"),
@@ -55,7 +55,7 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
         _ => null,
     };
 
-    /// <exception cref="WrongAnswerException">The call has got an error that it should never get.</exception>
+    /// <exception cref="WrongAnswerException">The call failed with an error that it should never get.</exception>
     public async Task<Answer> AskAsync(Call call, Func<Task<Answer>> send)
     {
         try
@@ -73,7 +73,7 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
 
     public void Dispose() => Reset();
 
-    /// <summary>The next call connects anew, which gRPC's own client would put off for up to two minutes.</summary>
+    /// <summary>Makes the next call reconnect, which gRPC's own client would put off for up to two minutes.</summary>
     private void Reset()
     {
         _wire?.Dispose();

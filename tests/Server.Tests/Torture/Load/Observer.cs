@@ -3,14 +3,14 @@ using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture.Load;
 
-/// <summary>Tells the history every revision. It watches at all nodes, so that it keeps up with whichever leads.</summary>
+/// <summary>Reports every revision to the history. It watches at all nodes, so that it keeps up with whichever is the leader.</summary>
 internal sealed class Observer(History history)
 {
     private readonly ConcurrentDictionary<string, KeyValueEntry?> _recent = [];
 
     public long SeenThrough => history.SeenThrough;
 
-    /// <summary>An entry that the key had not long ago; null: it did not exist.</summary>
+    /// <summary>Returns a recent entry of the key, or null if the key did not exist.</summary>
     public KeyValueEntry? Recent(string key) => _recent.GetValueOrDefault(key);
 
     public async Task WatchAsync(Link link, CancellationToken stop)
@@ -43,7 +43,7 @@ internal sealed class Observer(History history)
         {
             if (compacted.CompactRevision <= SeenThrough + 1) throw;
 
-            // A leader whose disk is full compacts at once, so the model has to begin again from the store's word.
+            // A leader whose disk is full compacts immediately, so the model has to start again from the keys that the store returns.
             long revision = (await store.GetRangeAsync(Requests.All, new RangeOptions { CountOnly = true }, stop)).Revision;
             List<Row> rows = await store.ScanAllAsync(Requests.All, new RangeOptions { Revision = revision }, stop).Select(Row.Of).ToListAsync(stop);
             if (compacted.CompactRevision > SeenThrough + 1) history.See(revision, rows.Select(row => new Change(row.Key, row)), followsGap: true);

@@ -2,8 +2,8 @@ using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture.Load;
 
-/// <summary>Draws keys, ranges and transactions for one call. A few hot keys make calls conflict, and the cold ones hold several times the cache.</summary>
-/// <param name="random">Of the caller.</param>
+/// <summary>Generates keys, ranges and transactions for one call. A few hot keys cause conflicts. The cold ones far exceed the cache.</summary>
+/// <param name="random">The caller's random number generator.</param>
 /// <param name="call">The call's number.</param>
 /// <param name="observer">Knows recent entries, so that conditions often hold.</param>
 internal sealed class Requests(Random random, long call, Observer observer)
@@ -19,7 +19,7 @@ internal sealed class Requests(Random random, long call, Observer observer)
 
     public static KeyRange All => KeyRange.Prefix(Prefix);
 
-    /// <summary>All keys, in ranges that each fit into one answer.</summary>
+    /// <summary>All keys, in ranges that each fit into one response.</summary>
     public static IEnumerable<KeyRange> Parts =>
         Enumerable.Range(0, ColdKeys / 30).Select(part => KeyRange.Between(ColdKey(30 * part), ColdKey(30 * (part + 1)))).Append(KeyRange.Between(ColdKey(ColdKeys), All.End));
 
@@ -27,7 +27,7 @@ internal sealed class Requests(Random random, long call, Observer observer)
 
     public string HotKey() => $"{Prefix}hot/{random.Next(HotKeys):D2}";
 
-    /// <summary>Only transactions delete these, so a deletion that no value names is the end of a lease.</summary>
+    /// <summary>Returns a key that only transactions delete, so a deletion that no value identifies is the end of a lease.</summary>
     public string LeasedKey() => $"{Prefix}leased/{random.Next(LeasedKeys):D2}";
 
     public string UnleasedKey() => Chance(60) ? HotKey() : ColdKey(random.Next(ColdKeys));
@@ -50,7 +50,7 @@ internal sealed class Requests(Random random, long call, Observer observer)
         };
     }
 
-    /// <summary>The limit keeps an answer below 4 MiB, where a page would end early.</summary>
+    /// <summary>The limit keeps a response below 4 MiB, where a page would end early.</summary>
     public RangeOptions Options() => new()
     {
         Limit = random.Next(1, Chance(20) ? 25 : 6),

@@ -26,7 +26,7 @@ internal sealed class Watcher(History history, Observer observer, Random random)
         long after = options.FromRevision - 1;
         try
         {
-            // etcd's first answer only says that the watch exists.
+            // etcd's first response only confirms that the watch exists.
             await foreach (WatchBatch batch in link.Store.WatchAsync(keys, options, enough.Token).Skip(link.Face.IsEtcd() ? 1 : 0))
             {
                 Call call = new(history.NextNumber(), CallKind.Watch, link.Face, link.Node) { Watch = (keys, options, after) };

@@ -4,12 +4,12 @@ using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture.Load;
 
-/// <summary>All clients of a run. Each face of each node has a caller of its own, so a node that hangs holds up no other node's calls.</summary>
+/// <summary>All clients of a run. Each front end of each node has its own caller, so a node that hangs blocks no other node's calls.</summary>
 internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew crew, History store, History service)
 {
     private const int WatchersEachFace = 2;
 
-    /// <summary>The callers of three nodes, and two whose clients choose.</summary>
+    /// <summary>The number of callers of three nodes, plus the two whose clients choose the node.</summary>
     private const int BusyCallers = 11;
 
     private readonly Observer _observer = new(store);
@@ -17,7 +17,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
 
     public LedgerReader Reader { get; } = new(service);
 
-    /// <summary>A node's face; without a node, the native client of all.</summary>
+    /// <summary>Connects to a node's front end, or without a node creates the native client of all nodes.</summary>
     public Link Connect(TortureNode? node = null, Face face = Face.Native) =>
         node is null ? new(face, 0, [.. cluster.Nodes.Select(any => any.Address)]) : new(face, node.Id, node.Address);
 
