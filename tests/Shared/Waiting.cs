@@ -12,7 +12,7 @@ internal static class Waiting
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Checks the condition until it is true.</summary>
-    /// <param name="condition">An exception from it fails the test at once.</param>
+    /// <param name="condition">An exception from it fails the test immediately.</param>
     /// <param name="evidence">Explains a failure, for example with a node's log.</param>
     /// <param name="limit">By default <see cref="Limit"/>.</param>
     /// <param name="text">The condition's source, which the compiler fills in.</param>
@@ -32,7 +32,7 @@ internal static class Waiting
         }
     }
 
-    /// <summary>The same for a condition that is known at once.</summary>
+    /// <summary>Checks a synchronous condition until it is true.</summary>
     public static Task UntilAsync(
         Func<bool> condition, Func<string>? evidence = null, TimeSpan? limit = null, [CallerArgumentExpression(nameof(condition))] string text = "") =>
         UntilAsync(() => Task.FromResult(condition()), evidence, limit, text);

@@ -4,18 +4,18 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Tests.Shared;
 
-/// <summary>Keeps every line, for the test to read and for the case that it fails.</summary>
+/// <summary>Keeps every log line, for the test to read and for saving if the test fails.</summary>
 internal sealed class RecordingLoggers : ILoggerFactory
 {
     private readonly ConcurrentQueue<(DateTime At, string Category, string Text, Exception? Error)> _lines = new();
 
-    /// <summary>Only a node's first fatal error reaches <c>OnFatal</c>, and perhaps after the test. Its log has every one at once.</summary>
+    /// <summary>Only a node's first fatal error reaches <c>OnFatal</c>, and perhaps after the test. Its log has every one immediately.</summary>
     public RecordingLoggers() => NodeWatch.Add(
         "engines",
         () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")),
         () => _lines.Select(line => line.Error).OfType<InvariantViolationException>().Select(broken => $"A node has logged: {broken.Message}").FirstOrDefault());
 
-    /// <summary>Told of each line, on the thread that says it.</summary>
+    /// <summary>Called for each line, on the thread that logs it.</summary>
     public Action<string> OnLine { get; set; } = _ => { };
 
     public IEnumerable<string> LinesOf(string category) => _lines.Where(line => line.Category == category).Select(line => line.Text);

@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Tests.Shared;
 
-/// <summary>A small service for the tests of its faces.</summary>
+/// <summary>A small service for testing the front ends of services.</summary>
 internal sealed class Shop : ReplicatedService<ImmutableList<string>>
 {
     public Shop(int version = 1, JsonSerializerOptions? json = null)

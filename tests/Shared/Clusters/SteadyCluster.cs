@@ -2,7 +2,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Tests.Shared;
 
-/// <summary>Clusters that keep their leader on a busy machine, where a node may stand still for seconds.</summary>
+/// <summary>Clusters that keep their leader on a busy machine, where a node may stall for seconds.</summary>
 internal static class SteadyCluster
 {
     public const int ElectionTimeoutMinMs = 5000, ElectionTimeoutMaxMs = 7000;

@@ -5,12 +5,12 @@ using Xunit.Sdk;
 namespace DEngine.Tests.Shared;
 
 /// <summary>
-/// Watches the nodes that the tests of one collection start. A test fails if a node has ended or broken an invariant unasked, and a test that fails keeps its
-/// nodes' logs. It stands between the tests and the runner, because a cluster's own disposal cannot know whether its test has failed.
+/// Watches the nodes that the tests of one collection start. A test fails if a node has unexpectedly exited or broken an invariant, and a failed test
+/// keeps its nodes' logs. The watch sits between the tests and the runner, because a cluster's disposal cannot know whether its test has failed.
 /// </summary>
 internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
 {
-    /// <summary>A test that hangs is ended from outside, so the logs of a long one are written beforehand.</summary>
+    /// <summary>A test that hangs is killed from outside, so the logs of a long test are saved periodically.</summary>
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(90);
 
     private static readonly string Root = Environment.GetEnvironmentVariable("DENGINE_TEST_LOGS") ?? Path.Combine(Path.GetTempPath(), "dengine-test-logs");
@@ -19,17 +19,17 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
     private readonly Lock _gate = new();
     private readonly List<Watched> _watched = [];
 
-    /// <summary>The first so many belong to fixtures, and outlive the test that runs.</summary>
+    /// <summary>The number of watched nodes, at the front of the list, that belong to fixtures and outlive the current test.</summary>
     private int _ofFixtures;
     private string? _folder;
     private Timer? _saver;
 
     public static bool IsOn => Current.Value is not null;
 
-    /// <summary>Adds a node to the test that runs, or to the fixture that is being made. Outside a test it does nothing.</summary>
-    /// <param name="name">Of the log's file.</param>
-    /// <param name="log">All that the node has said so far.</param>
-    /// <param name="findMishap">Describes an end or a broken invariant that the test has not asked for; null: there is none.</param>
+    /// <summary>Adds a node to the current test, or to the fixture that is being created. Outside a test it does nothing.</summary>
+    /// <param name="name">The name of the log's file.</param>
+    /// <param name="log">Returns all of the node's output so far.</param>
+    /// <param name="findMishap">Describes an exit or a broken invariant that the test did not expect, or returns null if there is none.</param>
     /// <param name="isRunning">A node that still runs after its test belongs to a fixture, and stays watched.</param>
     public static void Add(string name, Func<string> log, Func<string?>? findMishap = null, Func<bool>? isRunning = null)
     {
@@ -37,7 +37,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         lock (watch._gate) watch._watched.Add(new Watched(name, log, findMishap, isRunning));
     }
 
-    /// <summary>A queue for <c>OnFatal</c>. A test that asks for a fatal error takes it out, and any other fails the test.</summary>
+    /// <summary>Creates a queue for <c>OnFatal</c>. A test that expects a fatal error dequeues it, and any other error fails the test.</summary>
     public static ConcurrentQueue<Exception> FatalErrors()
     {
         ConcurrentQueue<Exception> errors = new();
@@ -45,7 +45,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         return errors;
     }
 
-    /// <summary>Waits for the one fatal error that the test has asked for.</summary>
+    /// <summary>Waits for the one fatal error that the test expects.</summary>
     public static async Task<Exception> TakeAsync(ConcurrentQueue<Exception> errors)
     {
         Exception? error = null;
@@ -53,7 +53,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         return error!;
     }
 
-    /// <summary>For the rest of the caller's asynchronous flow.</summary>
+    /// <summary>Makes this the current watch for the rest of the caller's asynchronous flow.</summary>
     public void Enter() => Current.Value = this;
 
     public bool QueueMessage(IMessageSinkMessage message)
@@ -96,7 +96,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
             return result;
         }
 
-        // A mishap comes first, for it is likely the cause of the test's own failure.
+        // A node's failure comes first, because it is likely the cause of the test's own failure.
         string[] own = result is ITestFailed { Messages: [var first, ..] } ? [first] : [];
         string note = string.Join('\n', Save() ? [.. mishaps, .. own, $"The nodes' logs are in {_folder}"] : [.. mishaps, .. own]);
         return result is ITestFailed failed
