@@ -23,7 +23,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces]
-    public async Task Each_request_needs_its_permission_and_a_refused_one_changes_nothing(Face face)
+    public async Task Each_request_needs_its_permission_and_a_rejected_one_changes_nothing(Face face)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         List<string> mistakes = [];
@@ -45,7 +45,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public async Task A_new_user_and_a_new_right_count_at_once_at_a_follower(Face face)
+    public async Task A_new_user_and_a_new_permission_take_effect_immediately_at_a_follower(Face face)
     {
         for (int round = 0; round < 10; round++)
         {
@@ -63,7 +63,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public async Task A_withdrawn_right_ends_writes_reads_and_watches_at_once_at_every_node(Face face)
+    public async Task A_revoked_permission_immediately_ends_writes_reads_and_watches_at_every_node(Face face)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         foreach (IKeyValueClient store in cluster.Nodes.Running.Select(node => cluster.Connect(face, node, _user)))
@@ -75,7 +75,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public async Task A_login_ends_with_its_password_and_with_its_user(Face face)
+    public async Task Changing_the_password_or_deleting_the_user_ends_an_authenticated_clients_access(Face face)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
 
@@ -85,7 +85,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public async Task The_audit_log_names_logins_and_refusals_with_user_and_address_and_no_secret(Face face)
+    public async Task The_audit_log_records_authentication_and_rejections_with_user_and_address_and_no_secret(Face face)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         EmbeddedEngine node = cluster.Follower;

@@ -12,7 +12,7 @@ public sealed class DeletionCases
     private static readonly KeyRange All = KeyRange.Prefix("k/");
 
     [Fact]
-    public Task A_deletion_beyond_the_budget_is_refused_and_the_error_names_the_way() => FaceCluster.RunAsync(2, Small, async cluster =>
+    public Task A_deletion_beyond_the_budget_is_rejected_and_the_error_suggests_deleting_in_pieces() => FaceCluster.RunAsync(2, Small, async cluster =>
     {
         await FillAsync(cluster.Trusted);
         Txn[] tooLarge =
@@ -50,7 +50,7 @@ public sealed class DeletionCases
     });
 
     [Fact]
-    public Task Deletions_that_fit_one_by_one_take_turns() => FaceCluster.RunAsync(1, Small, async cluster =>
+    public Task Concurrent_deletions_that_fit_only_individually_take_turns() => FaceCluster.RunAsync(1, Small, async cluster =>
     {
         const int Piece = 900, Pieces = 10;
         await FillAsync(cluster.Trusted, Piece * Pieces);
@@ -66,7 +66,7 @@ public sealed class DeletionCases
     });
 
     [Fact]
-    public Task A_lease_can_always_be_revoked_because_its_keys_have_paid_for_that() => FaceCluster.RunAsync(2, Small, async cluster =>
+    public Task A_lease_can_be_revoked_in_a_full_store_because_its_keys_were_charged_for_their_deletion() => FaceCluster.RunAsync(2, Small, async cluster =>
     {
         long lease = (await cluster.Trusted.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(cluster.Trusted, 10 * Keys, new PutOptions { Lease = lease }));

@@ -12,7 +12,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_key_is_put_replaced_and_deleted_and_every_face_sees_the_same_entry(Face face)
+    public async Task A_key_is_put_replaced_and_deleted_and_every_API_sees_the_same_entry(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         string key = $"{_at}grüß ☺&=%+";
@@ -38,7 +38,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_swap_compares_first_and_tells_an_absent_key_from_an_empty_value(Face face)
+    public async Task Compare_and_swap_distinguishes_an_absent_key_from_an_empty_value(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         (string? Expected, string Value, bool Succeeds)[] swaps =
@@ -51,7 +51,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task Of_many_swaps_at_once_one_succeeds_and_each_caller_gets_its_own_answer(Face face)
+    public async Task Exactly_one_of_many_concurrent_swaps_succeeds_and_each_caller_gets_its_own_response(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         int[] callers = [.. Enumerable.Range(0, 40)];
@@ -83,7 +83,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_scan_goes_on_where_the_page_before_ended(Face face)
+    public async Task A_scan_continues_where_the_previous_page_ended(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         long written = (await store.CommitAsync(Do(Put($"{_at}c", "3"), Put($"{_at}a", "1"), Put($"{_at}b", "2"), Put($"{_at[..^1]}0", "beside")))).Revision;
@@ -97,7 +97,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_range_takes_bounds_order_filters_a_limit_and_a_count_also_in_a_transaction(Face face)
+    public async Task A_range_supports_bounds_sorting_filters_a_limit_and_a_count_also_in_a_transaction(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         await store.PutAsync($"{_at}c", "0");
@@ -140,7 +140,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_key_is_read_as_it_was_until_that_revision_is_compacted(Face face)
+    public async Task A_key_is_readable_at_a_past_revision_until_that_revision_is_compacted(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         long first = await store.PutAsync(_at, "1"), second = await store.PutAsync(_at, "2"), deleted = (await store.DeleteAsync(_at)).Revision;
@@ -164,7 +164,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_transaction_takes_one_branch_in_one_revision_and_answers_for_each_operation(Face face)
+    public async Task A_transaction_takes_one_branch_in_one_revision_and_returns_a_response_for_each_operation(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         await store.CommitAsync(Do(Put($"{_at}stock", "3"), Put($"{_at}cart", "book")));
@@ -213,7 +213,7 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_transaction_that_cannot_run_whole_has_no_effect(Face face)
+    public async Task A_transaction_with_a_failing_operation_has_no_effect(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         (TxnOperation Second, string Code)[] mistakes =

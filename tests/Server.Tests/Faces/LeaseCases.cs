@@ -52,7 +52,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
     }
 
     [Fact]
-    public Task A_lease_that_is_not_renewed_ends_with_its_keys_in_one_revision() => Task.WhenAll(AllFaces.Select(async face =>
+    public Task A_lease_that_is_not_renewed_expires_and_its_keys_are_deleted_in_one_revision() => Task.WhenAll(AllFaces.Select(async face =>
     {
         (IKeyValueClient store, string at) = (cluster.Connect(face), $"{_at}{face}/");
         await using Watching watch = await Watching.BeginAsync(store, KeyRange.Prefix(at));
@@ -68,7 +68,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
 
     [Theory]
     [Faces(Except = [Face.Grpc, Face.Gateway])]
-    public async Task A_key_with_a_time_to_live_ends_with_its_own_lease(Face face)
+    public async Task A_key_with_a_time_to_live_expires_with_its_own_lease(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         await using Watching watch = await Watching.BeginAsync(store, _at);

@@ -14,7 +14,7 @@ public sealed class LimitCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task The_largest_key_and_value_are_taken_and_one_byte_more_is_refused(Face face)
+    public async Task The_largest_key_and_value_are_accepted_and_one_byte_more_is_rejected(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1536 << 10);
@@ -45,7 +45,7 @@ public sealed class LimitCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_transaction_has_128_conditions_and_operations_and_16_levels(Face face)
+    public async Task A_transaction_has_at_most_128_conditions_128_operations_and_16_levels(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         Txn Puts(int count) => Do(Enumerable.Range(0, count).Select(i => Put($"{_at}{i}", "v")));
@@ -71,7 +71,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     }
 
     [Fact]
-    public Task The_limits_are_those_of_the_node() => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
+    public Task Every_API_applies_the_key_limit_that_the_node_is_configured_with() => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
     {
         foreach (IKeyValueClient store in AllFaces.Select(face => small.Connect(face)))
         {
@@ -82,7 +82,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Beyond_the_quota_only_deletions_pass() => FaceCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
+    public Task Writes_beyond_the_quota_are_rejected_and_deletions_succeed() => FaceCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
     {
         await RealCluster.UntilAsync(async () => (await small.Leader.GetStatusAsync()).Store.QuotaBytes > 0);
         string value = new('v', 600);
@@ -100,7 +100,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Watches_of_all_faces_share_one_limit_and_an_ended_one_frees_its_place() => FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
+    public Task Watches_of_all_APIs_share_one_limit_and_an_ended_watch_frees_its_slot() => FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
     {
         IKeyValueClient[] stores = [.. AllFaces.Select(face => small.Connect(face))];
         foreach (IKeyValueClient holder in stores)
@@ -116,7 +116,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task An_overloaded_cluster_refuses_requests_and_a_refused_write_has_not_happened() => FaceCluster.RunAsync(2, OneAtATime, async small =>
+    public Task An_overloaded_cluster_rejects_requests_and_a_rejected_write_is_not_applied() => FaceCluster.RunAsync(2, OneAtATime, async small =>
     {
         foreach (Face face in AllFaces)
         {

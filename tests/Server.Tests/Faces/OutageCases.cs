@@ -28,7 +28,7 @@ public sealed class OutageCases
     ];
 
     [Fact]
-    public Task Without_a_leader_only_eventual_reads_are_served_and_each_face_has_its_answer_to_a_fixed_policy()
+    public Task Without_a_leader_only_eventual_reads_are_served_and_each_API_handles_a_fixed_policy_in_its_own_way()
     {
         (ReadPolicy, bool) policy = (ReadPolicy.LinearizableRead, true);
         return FaceCluster.RunAsync(2, options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
@@ -59,7 +59,7 @@ public sealed class OutageCases
     }
 
     [Fact]
-    public Task Without_a_majority_a_write_is_refused_and_never_happens_or_its_outcome_is_called_unknown() => FaceCluster.RunAsync(2, null, async cluster =>
+    public Task Without_a_majority_a_write_is_rejected_and_never_applied_or_its_outcome_is_reported_as_unknown() => FaceCluster.RunAsync(2, null, async cluster =>
     {
         foreach (uint node in (uint[])[1, 2]) await cluster.Nodes.StartNodeAsync(node, FaceCluster.ServicesWith(Brief));
         EmbeddedEngine left = await cluster.Nodes.WaitForLeaderAsync();
@@ -88,7 +88,7 @@ public sealed class OutageCases
     });
 
     [Fact]
-    public Task A_node_that_stops_ends_its_watches_and_after_its_start_they_resume_without_a_gap() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_node_that_stops_ends_its_watches_and_they_resume_without_a_gap_after_its_restart() => FaceCluster.RunAsync(1, null, async cluster =>
     {
         IKeyValueClient embedded = cluster.Connect(Face.Embedded);
         Watching[] watches = await Task.WhenAll(AllFaces.Select(face => Watching.BeginAsync(cluster.Connect(face), "key")));

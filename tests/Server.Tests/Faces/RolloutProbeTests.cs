@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Faces;
 public sealed class RolloutProbeTests
 {
     [Fact]
-    public async Task A_node_that_halts_alone_is_alive_and_fails_every_probe_of_readiness()
+    public async Task A_node_whose_service_halts_only_there_is_live_and_fails_every_HTTP_readiness_probe()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, Release(2));
         await cluster[1].Service("till").SendAsync(new Sell());

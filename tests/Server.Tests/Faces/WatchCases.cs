@@ -31,7 +31,7 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_watch_from_behind_a_read_misses_nothing_and_repeats_nothing_while_others_write(Face face)
+    public async Task A_watch_from_the_revision_after_a_read_misses_nothing_and_repeats_nothing_while_others_write(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         await cluster.Trusted.PutAsync(_at, "v");
@@ -46,7 +46,7 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_watch_may_begin_in_the_future_or_at_the_oldest_revision_and_is_told_that_revision_if_it_begins_before(Face face)
+    public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_reports_that_revision(Face face)
     {
         IKeyValueClient store = cluster.Connect(face);
         long gone = await store.PutAsync(_at, "1"), oldest = await store.PutAsync(_at, "2"), reached;

@@ -11,7 +11,7 @@ public sealed class WatchShareCases
     [InlineData(Face.Grpc, Face.Grpc)]
     [InlineData(Face.Grpc, Face.Embedded)]
     [InlineData(Face.Native, Face.Native)]
-    public Task A_newcomer_gets_the_newest_watch_of_the_connection_that_has_most_and_keeps_it(Face greedyFace, Face newFace) =>
+    public Task A_new_client_evicts_the_newest_watch_of_the_connection_with_the_most_and_keeps_the_slot(Face greedyFace, Face newFace) =>
         FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 3, async small =>
         {
             (IKeyValueClient greedy, IKeyValueClient newcomer) = (small.Connect(greedyFace), small.Connect(newFace));

@@ -15,7 +15,7 @@ public sealed class ImpossibleBackupTests
     [InlineData(IndexAt, -1)]
     [InlineData(TermAt, 0)]
     [InlineData(TermAt, -1)]
-    public void A_backup_at_a_position_that_no_log_has_is_refused(int field, long value)
+    public void A_backup_with_an_impossible_log_position_is_rejected(int field, long value)
     {
         BinaryPrimitives.WriteInt64LittleEndian(_backup.AsSpan(field), value);
         Assert.False(SnapshotTargets.RestoreBackup(_backup));
@@ -25,7 +25,7 @@ public sealed class ImpossibleBackupTests
     [InlineData(-1)]
     [InlineData(1L << 49)]
     [InlineData(long.MaxValue)]
-    public void A_backup_with_a_time_that_no_entry_has_is_refused(long milliseconds)
+    public void A_backup_with_an_impossible_time_is_rejected(long milliseconds)
     {
         // The time is the last field of the digest, which is the last chunk before the end marker.
         BinaryPrimitives.WriteInt64LittleEndian(_backup.AsSpan(^(SnapshotFormat.EndBytes + sizeof(long))), milliseconds);

@@ -29,7 +29,7 @@ public sealed class ParserTests
 
     [Theory]
     [MemberData(nameof(TargetsToMutate))]
-    public async Task A_damaged_input_ends_in_a_value_or_a_refusal(string name)
+    public async Task A_corrupted_input_is_either_parsed_or_rejected(string name)
     {
         var target = FuzzTarget.Named(name);
         byte[][] samples = [.. target.Samples()];

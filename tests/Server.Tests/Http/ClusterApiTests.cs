@@ -27,7 +27,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/nowhere", 404)]
     [InlineData("/put", 405)]
     [InlineData("/v3/watch", 501)]
-    public async Task Pages_answer_with_their_status(string path, int status)
+    public async Task GET_requests_return_the_expected_status(string path, int status)
     {
         // A probe that coincides with a pause of the machine correctly reports "not ready".
         Answer answer = await node.Get(path);
@@ -43,7 +43,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/remove", 400)]
     [InlineData("/transfer", 409)]
     [InlineData("/replace", 400)]
-    public async Task Posts_answer_with_their_status(string path, int status) => Assert.Equal(status, (await node.Post(path, "{}")).Code);
+    public async Task POST_requests_return_the_expected_status(string path, int status) => Assert.Equal(status, (await node.Post(path, "{}")).Code);
 
     [Theory]
     [InlineData("{}", 409)]
@@ -52,11 +52,11 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("""{"give_up":1}""", 400)]
     [InlineData("""{"give_up":[0]}""", 400)]
     [InlineData("""{"give_up":[[1]]}""", 400)]
-    public async Task An_order_to_accept_a_loss_lists_the_nodes_whose_logs_are_given_up(string body, int status) =>
+    public async Task An_accept_loss_request_must_list_the_nodes_whose_logs_are_given_up(string body, int status) =>
         Assert.Equal(status, (await node.Post("/accept-loss", body)).Code);
 
     [Fact]
-    public async Task A_replacement_of_who_needs_none_is_a_conflict_with_its_reason()
+    public async Task Replacing_an_unknown_node_or_the_leader_is_a_conflict_with_its_reason()
     {
         await AssertNotReplaced(9, "no node 9 in initial_cluster");
         await AssertNotReplaced(node.Id, $"Node {node.Id} is the leader");
@@ -70,7 +70,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     }
 
     [Fact]
-    public async Task A_transfer_to_nobody_is_a_conflict_with_its_reason()
+    public async Task A_transfer_to_a_non_member_is_a_conflict_with_its_reason()
     {
         Answer answer = await node.Post("/transfer", """{"node_id":9}""");
         Assert.Equal(409, answer.Code);
@@ -91,7 +91,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     }
 
     [Fact]
-    public async Task Pipelined_requests_on_one_connection_are_answered_in_order()
+    public async Task Pipelined_requests_on_one_connection_get_responses_in_order()
     {
         using TcpClient tcp = new();
         await tcp.ConnectAsync("127.0.0.1", node.Port);

@@ -14,7 +14,7 @@ public sealed class HttpMemoryTests
     public HttpMemoryTests() => _limits = new HttpRequestLimits(1_000, 60_000, _memory);
 
     [Fact]
-    public async Task A_long_body_is_refused_before_it_is_read_while_others_fill_the_memory()
+    public async Task A_long_body_is_rejected_before_it_is_read_while_others_fill_the_budget()
     {
         var first = new Pipe();
         await first.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(new string(' ', 59_000)));
@@ -29,7 +29,7 @@ public sealed class HttpMemoryTests
     }
 
     [Fact]
-    public async Task A_short_body_is_always_read_and_one_alone_may_have_more_than_all_together()
+    public async Task A_short_body_is_always_read_and_a_single_long_one_may_exceed_the_shared_budget()
     {
         var alone = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         await alone.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(new string(' ', 110_000)));
@@ -43,7 +43,7 @@ public sealed class HttpMemoryTests
     }
 
     [Fact]
-    public async Task A_body_holds_what_has_come_of_it_and_is_refused_when_that_is_too_much()
+    public async Task A_body_is_charged_for_the_bytes_received_so_far_and_is_rejected_when_they_exceed_the_budget()
     {
         (Pipe first, Pipe second) = (new Pipe(), new Pipe());
         Task<RequestBody>[] reading = [Read(first, 60_000), Read(second, 60_000)];

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Http;
 public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode>
 {
     [Fact]
-    public async Task A_put_answers_with_its_revision_and_a_get_gives_the_value_back()
+    public async Task A_put_returns_its_revision_and_a_get_returns_the_value()
     {
         Answer put = await node.Post("/put", """{"key": "test-key", "value": "grüß ☺"}""");
         Assert.Equal(200, put.Code);
@@ -51,7 +51,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("""{"key":"\ud800","value":"v"}""", "not well-formed")]
     [InlineData("""{"key":"k","value":"*","encoding":"base64"}""", "not base64")]
     [InlineData("""{"key":"k","value":"v","encoding":"hex"}""", "encoding must be")]
-    public async Task A_body_that_is_wrong_is_told_what_is_wrong(string body, string expected)
+    public async Task An_invalid_body_is_rejected_with_the_cause(string body, string expected)
     {
         Answer answer = await node.Post("/put", body);
         Assert.Equal(400, answer.Code);
@@ -60,7 +60,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_are_refused()
+    public async Task A_body_that_is_not_valid_UTF8_is_rejected()
     {
         Answer answer = await node.Post("/put", [.. "{\"key\":\""u8, 0xFF, .. "\",\"value\":\"v\"}"u8]);
         Assert.Equal(400, answer.Code);
@@ -74,7 +74,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("/get?key=k&consistency=strong", "linearizable, lease or eventual")]
     [InlineData("/scan?limit=0", "1 to 10000")]
     [InlineData("/scan?limit=ten", "1 to 10000")]
-    public async Task A_query_that_is_wrong_is_told_what_is_wrong(string query, string expected)
+    public async Task An_invalid_query_is_rejected_with_the_cause(string query, string expected)
     {
         Answer answer = await node.Get(query);
         Assert.Equal(400, answer.Code);
@@ -92,7 +92,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     }
 
     [Fact]
-    public async Task A_huge_body_is_refused_unread_and_disturbs_nothing()
+    public async Task A_huge_body_is_rejected_unread_and_later_requests_succeed()
     {
         byte[] huge = new byte[100 << 20];
         long before = GC.GetTotalAllocatedBytes();

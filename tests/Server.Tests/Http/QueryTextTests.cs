@@ -12,7 +12,7 @@ public sealed class QueryTextTests
     [InlineData("?key", "")]
     [InlineData("?key==", "3D")]
     [InlineData("?&key=a&", "61")]
-    public void A_value_is_bytes(string query, string expected) =>
+    public void A_query_value_is_decoded_to_bytes(string query, string expected) =>
         Assert.Equal(expected, string.Join(' ', new QueryText(query, "key").Require("key").Select(b => $"{b:X2}")));
 
     [Theory]
@@ -22,8 +22,8 @@ public sealed class QueryTextTests
     [InlineData("?key=%+1")]
     [InlineData("?other=1")]
     [InlineData("?key=1&key=1")]
-    public void Anything_else_is_refused(string query) => Assert.Throws<ApiException>(() => new QueryText(query, "key"));
+    public void A_bad_escape_or_an_unknown_or_duplicate_parameter_is_rejected(string query) => Assert.Throws<ApiException>(() => new QueryText(query, "key"));
 
     [Fact]
-    public void No_query_has_no_parameters() => Assert.Null(new QueryText(null, "key").Find("key"));
+    public void An_absent_query_has_no_parameters() => Assert.Null(new QueryText(null, "key").Find("key"));
 }

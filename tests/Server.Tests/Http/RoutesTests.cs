@@ -13,7 +13,7 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("POST", "", "{}")]
     [InlineData("POST", "", """{"key":"k","value":"v"}""")]
     [InlineData("POST", "", "no json")]
-    public async Task Every_answer_in_text_or_json_ends_with_a_newline(string method, string query, string? body)
+    public async Task Every_text_or_JSON_response_ends_with_a_newline(string method, string query, string? body)
     {
         Assert.NotEmpty(node.Paths);
         foreach (string path in node.Paths.Append("/nowhere"))
@@ -31,7 +31,7 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
     [Theory]
     [InlineData("/lock", "locks")]
     [InlineData("/v3/kv/put", "etcd")]
-    public async Task A_feature_of_a_later_version_is_refused_with_the_reason(string path, string reason)
+    public async Task An_unimplemented_route_returns_501_with_the_reason(string path, string reason)
     {
         foreach (Answer answer in new[] { await node.Get(path), await node.Post(path, "{}") })
         {
@@ -41,7 +41,7 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
     }
 
     [Fact]
-    public async Task The_header_Allow_names_HEAD_beside_GET()
+    public async Task The_Allow_header_lists_HEAD_as_well_as_GET()
     {
         using HttpResponseMessage response = await node.Client.DeleteAsync(new Uri("/get", UriKind.Relative));
         Assert.Equal(["GET", "HEAD"], response.Content.Headers.Allow);

@@ -22,7 +22,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
-    public async Task Commands_and_queries_take_and_give_plain_JSON_and_a_key_makes_a_repeat_harmless()
+    public async Task Commands_and_queries_use_plain_JSON_and_an_idempotency_key_makes_a_retry_safe()
     {
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "order 7"));
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/buy", "{ 'paper':0, 'Item':'tea' }", key: "order 7"));
@@ -32,7 +32,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_key_in_quotes_is_the_same_key_and_its_reuse_is_told_that_the_first_command_was_applied()
+    public async Task A_quoted_idempotency_key_is_the_same_key_and_its_reuse_reports_that_the_first_command_was_applied()
     {
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "\"order-7\""));
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "order-7"));
@@ -43,7 +43,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Mistakes_are_refused_with_their_cause_before_the_log()
+    public async Task Bad_requests_fail_with_their_cause_and_do_not_change_the_state()
     {
         await SendAsync("shop/Buy", "{'item':'tea'}");
         (string Path, string? Body, string Start, string Cause)[] mistakes =
@@ -89,7 +89,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task With_logins_the_right_comes_before_any_word_about_the_service_and_the_handler_knows_its_caller()
+    public async Task With_authentication_permissions_are_checked_before_a_service_is_revealed_and_the_handler_knows_its_caller()
     {
         StoreAuth auth = _cluster[1].Client.Auth;
         await SecuredNode.SecureAsync(auth);

@@ -6,7 +6,7 @@ namespace DEngine.Server.Tests.Http;
 public sealed class SnapshotApiTests(ServedNode node) : IClassFixture<ServedNode>
 {
     [Fact]
-    public async Task A_snapshot_is_whole_and_has_what_was_acknowledged_before()
+    public async Task A_snapshot_is_intact_and_covers_every_previously_acknowledged_write()
     {
         Answer put = await node.Post("/put", """{"key":"k","value":"v"}""");
         using HttpResponseMessage response = await node.Client.GetAsync(new Uri("/snapshot", UriKind.Relative));
@@ -20,7 +20,7 @@ public sealed class SnapshotApiTests(ServedNode node) : IClassFixture<ServedNode
     }
 
     [Fact]
-    public async Task A_snapshot_is_asked_for_by_GET_and_with_a_consistency_at_most()
+    public async Task The_snapshot_route_accepts_GET_and_HEAD_and_only_the_consistency_parameter()
     {
         using HttpResponseMessage eventual = await node.Client.GetAsync(new Uri("/snapshot?consistency=eventual", UriKind.Relative));
         Assert.Equal(HttpStatusCode.OK, eventual.StatusCode);
@@ -33,7 +33,7 @@ public sealed class SnapshotApiTests(ServedNode node) : IClassFixture<ServedNode
     }
 
     [Fact]
-    public async Task The_cluster_shows_the_digest_of_what_is_applied()
+    public async Task The_cluster_page_shows_the_digest_of_the_applied_state()
     {
         Answer cluster = await node.Get("/cluster");
         Assert.Matches("^[0-9a-f]{16}$", cluster.Field("digest").GetString());

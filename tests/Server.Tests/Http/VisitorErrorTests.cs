@@ -12,7 +12,7 @@ public sealed class VisitorErrorTests
     [Theory]
     [InlineData("Production")]
     [InlineData("Development")]
-    public async Task The_log_gets_each_error_and_a_visitor_only_its_own(string environment)
+    public async Task Cluster_errors_are_logged_and_their_details_are_hidden_from_visitors_outside_Development(string environment)
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         IKeyValueClient root = cluster[1].Client;

@@ -13,7 +13,7 @@ public sealed class ExpiryTests(ForgetfulControlPlane plane) : IClassFixture<For
     private ApiClient Api => plane.Server.Client;
 
     [FactWith(ApiServer.Program)]
-    public async Task An_Event_is_deleted_after_its_time_and_its_watchers_are_told()
+    public async Task An_Event_is_deleted_after_its_TTL_and_its_watchers_are_notified()
     {
         await using ObjectWatch watch = await Api.WatchAsync(Objects.Events, await Api.VersionAsync());
         var clock = Stopwatch.StartNew();
@@ -28,7 +28,7 @@ public sealed class ExpiryTests(ForgetfulControlPlane plane) : IClassFixture<For
     }
 
     [FactWith(ApiServer.Program)]
-    public async Task The_compaction_of_Kubernetes_ends_old_versions_and_keeps_the_objects()
+    public async Task Compaction_by_Kubernetes_removes_old_versions_and_keeps_the_objects()
     {
         long old = (await Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("lasting", "kept"))).Version();
 

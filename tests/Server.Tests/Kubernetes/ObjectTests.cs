@@ -29,7 +29,7 @@ public sealed class ObjectTests(ControlPlane plane) : IClassFixture<ControlPlane
     }
 
     [FactWith(ApiServer.Program)]
-    public async Task Of_simultaneous_updates_from_one_version_exactly_one_succeeds()
+    public async Task Exactly_one_of_several_concurrent_updates_from_one_version_succeeds()
     {
         JsonNode item = await Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("contended", ""));
         for (int round = 0; round < 10; round++)

@@ -15,7 +15,7 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
     [TheoryWith(ApiServer.Program)]
     [InlineData(Objects.ConfigMaps)]
     [InlineData(Objects.Events)]
-    public async Task A_watch_has_each_write_once_and_in_order_across_a_killed_leader(string collection)
+    public async Task A_watch_delivers_each_write_once_and_in_order_when_the_leader_is_killed(string collection)
     {
         double fills = await Api.CacheFillsAsync();
         await using ObjectWatch watch = await Api.WatchAsync(collection, await Api.VersionAsync());

@@ -46,7 +46,7 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
-    public Task A_connection_without_a_login_cannot_take_all_calls_of_a_small_budget() => FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+    public Task An_unauthenticated_connection_cannot_take_all_calls_of_a_small_budget() => FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket stranger = await ConnectAsync(cluster);
@@ -57,7 +57,7 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
-    public Task Headers_without_a_login_have_to_fit_one_frame() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task Unauthenticated_headers_must_fit_in_one_frame() => FaceCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket stranger = await ConnectAsync(cluster);
@@ -66,7 +66,7 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
-    public Task Long_heads_without_a_login_share_a_megabyte() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task Long_unauthenticated_request_headers_share_one_megabyte() => FaceCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         byte[] unendedHead = Encoding.ASCII.GetBytes($"GET /get?key={new string('k', 20_000)} HTTP/1.1\r\nNote: {new string('x', 15_000)}\r\n");
@@ -84,7 +84,7 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
-    public Task A_new_connection_with_a_token_opens_many_streams_at_once() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_new_connection_with_a_token_opens_many_streams_concurrently() => FaceCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using GrpcChannel login = ChannelTo(cluster), channel = ChannelTo(cluster);
@@ -95,7 +95,7 @@ public sealed class ConnectionCostTests
 
     [Theory]
     [Faces(Except = [Face.Embedded, Face.Gateway])]
-    public Task Connections_without_a_login_give_way_to_a_user_and_users_keep_their_places(Face face) =>
+    public Task Unauthenticated_connections_are_evicted_for_a_user_and_users_keep_their_slots(Face face) =>
         FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 4, async cluster =>
         {
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);

@@ -12,7 +12,7 @@ public sealed class ContainerTests
     private static readonly byte[] Value = new byte[20_000];
 
     [Fact]
-    public async Task Full_nodes_refuse_new_data_and_outlive_overwrites_and_a_transfer_of_the_state()
+    public async Task Full_nodes_reject_new_data_and_survive_overwrites_and_a_state_transfer()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts + "[storage]\nstate_machine = 'memory'", Limited);
         int away = (await cluster.LeaderAsync() % 3) + 1;

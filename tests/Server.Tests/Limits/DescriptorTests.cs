@@ -36,7 +36,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Floods_keep_out_no_member_and_no_health_check_and_leave_no_trace()
+    public async Task Connection_floods_do_not_lock_out_members_or_health_checks_and_leak_no_descriptors()
     {
         using NodeEyes eyes = new(_cluster);
         Start(1);
@@ -59,7 +59,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_client_too_many_is_told_so_and_the_log_says_it_once()
+    public async Task A_client_beyond_the_connection_limit_gets_an_error_and_the_limit_is_logged_once()
     {
         Start(1, files: 400);
         await _cluster.UntilLoggedAsync(1, "listens on");
@@ -74,7 +74,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task With_too_few_files_a_node_does_not_start()
+    public async Task A_node_does_not_start_if_its_open_file_limit_is_too_low()
     {
         Start(1, files: 160);
         Assert.Equal(2, await _cluster[1].WaitForExitAsync());

@@ -30,7 +30,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("HTTP")]
     [InlineData("native")]
     [Trait("Size", "Long")]
-    public async Task Four_hundred_writers_of_a_megabyte_are_refused_before_memory_grows(string way)
+    public async Task Four_hundred_writers_of_a_megabyte_are_rejected_before_memory_grows(string way)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts);
         byte[][] bodies = [.. Enumerable.Range(0, 16).Select(key => Encoding.UTF8.GetBytes($$"""{"key":"{{key}}","value":"{{new string('a', MiB)}}"}"""))];
@@ -99,7 +99,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("HTTP answers that are not read")]
     [InlineData("native answers that are not read")]
     [Trait("Size", "Long")]
-    public async Task Slow_clients_hold_little(string kind)
+    public async Task Slow_clients_hold_little_memory(string kind)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int key = 0; key < 4; key++) await cluster.PutAsync($"k{key}", new string('\0', MiB));
@@ -123,7 +123,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("POST /put", 400, "Origin")]
     [InlineData("GET /cluster", 200, "members")]
-    public async Task Every_refused_body_gets_its_answer_and_only_so_many_are_waited_for(string request, int status, string word)
+    public async Task Every_request_with_an_unsent_body_gets_its_response_and_the_node_waits_for_a_bounded_number_of_bodies(string request, int status, string word)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         List<TcpClient> clients = [];
@@ -155,7 +155,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("memory")]
     [InlineData("faster")]
-    public async Task A_scan_of_everything_takes_little(string store)
+    public async Task A_scan_of_the_entire_store_uses_little_memory(string store)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
         int keys = Flood.IsFullSize ? 1024 : 16;

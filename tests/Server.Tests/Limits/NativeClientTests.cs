@@ -14,7 +14,7 @@ public sealed class NativeClientTests
     private readonly byte[] _key = "long"u8.ToArray();
 
     [Fact]
-    public async Task A_request_that_cannot_be_served_costs_only_itself()
+    public async Task A_request_that_cannot_be_served_fails_without_affecting_other_requests()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[raft.limits]\nmax_value_bytes = 16777216");
         await using DEngineClient bold = new(Options(cluster) with { ValueBytesMax = 16 << 20, KeyBytesMax = 10_000 });
@@ -34,7 +34,7 @@ public sealed class NativeClientTests
     }
 
     [Fact]
-    public async Task Writes_after_an_eviction_are_done_and_a_client_that_leaves_closes_its_session()
+    public async Task Writes_succeed_after_a_session_eviction_and_a_disposed_client_closes_its_session()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[raft.backpressure]\nmax_pending_writes = 20000");
         await using DEngineClient idle = new(Options(cluster));
@@ -52,7 +52,7 @@ public sealed class NativeClientTests
     }
 
     [Fact]
-    public async Task Timeouts_take_every_legal_value_and_frozen_endpoints_are_passed()
+    public async Task Infinite_and_maximal_timeouts_are_accepted_and_frozen_endpoints_are_skipped()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         using TcpListener frozen = new(IPAddress.Loopback, 0);
@@ -67,7 +67,7 @@ public sealed class NativeClientTests
     }
 
     [Fact]
-    public async Task A_cancelled_write_is_unknown_only_if_it_was_sent()
+    public async Task A_cancelled_write_has_an_unknown_outcome_only_if_it_was_sent()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         await using DEngineClient connected = new(Options(cluster));

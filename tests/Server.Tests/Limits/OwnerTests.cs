@@ -27,7 +27,7 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task Beside_leaked_connections_another_user_and_root_get_in_and_the_leaker_does_not(Face face) => RunAsync(FewConnections, async cluster =>
+    public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(Face face) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "noisy");
 
@@ -72,7 +72,7 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task The_connection_that_has_been_idle_longest_gives_way_and_not_the_oldest(Face face) => RunAsync(FewConnections, async cluster =>
+    public Task The_longest_idle_connection_is_evicted_rather_than_the_oldest(Face face) => RunAsync(FewConnections, async cluster =>
     {
         IKeyValueClient oldest = cluster.Connect(face, user: "noisy");
         await oldest.PutAsync("own/k", "v");
@@ -86,14 +86,14 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task An_administrator_gets_in_although_no_connection_gives_way(Face face) => RunAsync(FewConnections, async cluster =>
+    public Task An_administrator_is_admitted_although_no_connection_can_be_evicted(Face face) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "root");
         await cluster.Connect(face, user: "root").PutAsync("k", "v");
     });
 
     [Fact]
-    public async Task With_TLS_a_certificate_names_the_owner()
+    public async Task With_TLS_the_client_certificate_identifies_the_owner_of_a_connection()
     {
         await using TlsCluster cluster = new() { ServesEtcdApi = true, ConfigureNode = FewConnections };
         await cluster.StartAsync(1);
@@ -113,7 +113,7 @@ public sealed class OwnerTests : IDisposable
     }
 
     [Fact]
-    public Task Without_logins_the_address_that_has_most_gives_way_and_top_gets_in_from_there() => FaceCluster.RunAsync(1, FewConnections, async cluster =>
+    public Task Without_authentication_the_address_with_the_most_connections_yields_to_others_and_can_still_run_top() => FaceCluster.RunAsync(1, FewConnections, async cluster =>
     {
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
@@ -126,7 +126,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task The_connections_of_a_deleted_user_end_and_no_other() => RunAsync(configure: null, async cluster =>
+    public Task Deleting_a_user_closes_only_that_users_connections() => RunAsync(configure: null, async cluster =>
     {
         foreach (Face face in (Face[])[Face.Http, Face.Grpc])
         {
@@ -146,7 +146,7 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task A_user_whose_watches_are_spread_over_connections_gives_way(Face face) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
+    public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(Face face) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
     {
         await using Watching first = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
         await using Watching newest = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
@@ -160,7 +160,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task A_user_that_has_all_watches_over_HTTP_gives_way() => RunAsync(FewConnections, async cluster =>
+    public Task A_user_that_holds_all_watches_over_HTTP_loses_one_to_another_user() => RunAsync(FewConnections, async cluster =>
     {
         HttpClient noisy = Http(cluster, await TokenOfAsync(cluster, "noisy"));
         List<HttpStatusCode> answers = [];
@@ -175,7 +175,7 @@ public sealed class OwnerTests : IDisposable
     [Theory]
     [InlineData("noisy", "app")]
     [InlineData("root", "root")]
-    public Task Leaked_streams_of_gRPC_shut_out_neither_another_user_nor_root(string leaker, string newcomer) =>
+    public Task Leaked_gRPC_streams_lock_out_neither_another_user_nor_root(string leaker, string newcomer) =>
         RunAsync(NineCalls, async cluster =>
         {
             Lease.LeaseClient leases = new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
@@ -195,7 +195,7 @@ public sealed class OwnerTests : IDisposable
         });
 
     [Fact]
-    public Task A_user_that_fills_the_calls_with_puts_is_refused_and_costs_a_quiet_user_nothing() => RunAsync(NineCalls, async cluster =>
+    public Task A_user_that_fills_the_call_limit_with_puts_is_rejected_and_a_quiet_user_is_unaffected() => RunAsync(NineCalls, async cluster =>
     {
         (GrpcChannel quiet, GrpcChannel flooding) = (Channel(cluster, await TokenOfAsync(cluster, "app")), Channel(cluster, await TokenOfAsync(cluster, "noisy")));
         KeepAlive[] streams = [await KeepAliveAsync(quiet), await KeepAliveAsync(quiet), await KeepAliveAsync(quiet)];
@@ -228,7 +228,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task The_connection_that_has_leaked_streams_gives_way_and_not_the_newest_stream_of_its_user() => RunAsync(NineCalls, async cluster =>
+    public Task A_stream_is_evicted_from_the_connection_that_leaked_them_and_not_from_its_users_newest_connection() => RunAsync(NineCalls, async cluster =>
     {
         string token = await TokenOfAsync(cluster, "noisy");
         (GrpcChannel leaking, GrpcChannel healthy) = (Channel(cluster, token), Channel(cluster, token));
@@ -242,7 +242,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task A_write_behind_a_login_that_a_full_node_turns_away_is_certainly_not_done() => RunAsync(FewConnections, async cluster =>
+    public Task A_write_is_certainly_not_applied_if_a_full_node_rejects_the_authentication_that_precedes_it() => RunAsync(FewConnections, async cluster =>
     {
         IKeyValueClient client = cluster.Connect(Face.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
         await TokenOfAsync(cluster, "noisy");
@@ -257,7 +257,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public async Task Root_gets_in_by_its_password_with_the_certificate_of_the_user_that_has_all_connections()
+    public async Task Root_is_admitted_by_its_password_even_with_the_certificate_of_the_user_that_holds_all_connections()
     {
         await using TlsCluster cluster = new() { ServesEtcdApi = true, ConfigureNode = FewConnections };
         await cluster.StartAsync(1);

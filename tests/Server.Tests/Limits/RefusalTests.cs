@@ -24,7 +24,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task An_exception_in_any_thread_is_logged_and_stops_the_node_in_order()
+    public async Task An_exception_in_any_thread_is_logged_and_shuts_the_node_down_gracefully()
     {
         using RealCluster cluster = new(nodes: 1);
         cluster.Start(1, "env", "LOG_LEVEL=info", "dotnet", typeof(RefusalTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
@@ -35,7 +35,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task What_the_web_server_refuses_is_answered_in_json()
+    public async Task Requests_that_the_web_server_rejects_get_a_JSON_error()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         (string Request, int Status)[] cases =
@@ -68,7 +68,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task A_body_that_ends_early_costs_no_line()
+    public async Task A_truncated_body_is_not_logged()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int i = 0; i < 5; i++)
@@ -106,7 +106,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task A_stop_without_a_majority_answers_the_requests_that_wait()
+    public async Task A_shutdown_without_a_majority_responds_to_waiting_requests()
     {
         using RealCluster cluster = new();
         cluster.Start(1);
@@ -124,7 +124,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task A_limit_on_the_size_of_files_ends_a_node_with_a_reason()
+    public async Task A_file_size_limit_stops_a_node_with_a_reason()
     {
         using RealCluster cluster = new(nodes: 1);
 
@@ -135,7 +135,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task A_third_backup_is_refused_until_one_ends()
+    public async Task A_third_concurrent_backup_is_rejected_until_one_ends()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int key = 0; key < 16; key++) await cluster.PutAsync($"{key}", new string('a', 1 << 20));
@@ -154,7 +154,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public async Task Metrics_listen_only_where_the_name_of_the_node_leads_and_refuse_a_long_head()
+    public async Task Metrics_listen_only_on_the_address_that_the_nodes_host_name_resolves_to_and_reject_long_headers()
     {
         int[] ports = FreePorts.Take(2);
         using RealCluster cluster = new($"[monitoring]\nprometheus_enabled = true\nprometheus_port = {ports[1]}", nodes: 1);

@@ -20,7 +20,7 @@ public sealed class StrangerRoomTests
     [InlineData("/etcdserverpb.Auth/Authenticate", false)]
     [InlineData("/v3/watch", false)]
     [InlineData("/v3/auth/authenticate", false)]
-    public Task Unfinished_requests_without_a_login_take_no_room_from_a_user(string path, bool sharesConnectionWithUser) =>
+    public Task Unfinished_unauthenticated_requests_take_no_memory_from_a_user(string path, bool sharesConnectionWithUser) =>
         FaceCluster.RunAsync(1, options => options.Backpressure.MaxPendingWriteBytes = 1 << 20, async cluster =>
         {
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);
@@ -44,7 +44,7 @@ public sealed class StrangerRoomTests
         });
 
     [Fact]
-    public Task Watch_streams_without_a_login_take_no_place_from_the_watch_of_a_user() => FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
+    public Task Unauthenticated_watch_streams_take_no_slot_from_a_users_watch() => FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         long revision = await cluster.Trusted.PutAsync("key", "value");

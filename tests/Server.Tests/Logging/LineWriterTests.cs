@@ -13,7 +13,7 @@ public sealed class LineWriterTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public void A_full_file_makes_room_for_a_new_one_of_its_name()
+    public void A_full_log_file_is_rotated()
     {
         Fill(Log);
         Write("one", "two");
@@ -23,7 +23,7 @@ public sealed class LineWriterTests : IDisposable
 
     /// <summary>/dev/full fails every write, as a full disk does.</summary>
     [Fact]
-    public void A_full_disk_costs_lines_and_not_the_process()
+    public void A_full_disk_loses_log_lines_but_does_not_crash_the_process()
     {
         _ = File.CreateSymbolicLink(Log, "/dev/full");
         var terminal = new StringWriter();

@@ -6,7 +6,7 @@ namespace DEngine.Server.Tests.Logging;
 public sealed class LogFileTests
 {
     [Fact]
-    public async Task A_log_that_is_deleted_or_cannot_be_rotated_costs_lines_and_says_so()
+    public async Task Logging_resumes_after_the_file_is_deleted_or_cannot_be_rotated_and_reports_lost_lines()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "", "env", "LOG_LEVEL=debug");
         string log = cluster.PathOfLog(1);
@@ -28,7 +28,7 @@ public sealed class LogFileTests
     }
 
     [Fact]
-    public async Task A_log_that_is_a_pipe_without_a_reader_holds_up_nothing_and_the_terminal_says_so()
+    public async Task A_log_that_is_a_pipe_without_a_reader_blocks_nothing_and_is_reported_on_the_terminal()
     {
         using RealCluster cluster = new(nodes: 1);
         string log = cluster.PathOfLog(1);
@@ -40,7 +40,7 @@ public sealed class LogFileTests
     }
 
     [Fact]
-    public async Task A_terminal_that_is_not_read_holds_up_no_line_of_the_file()
+    public async Task A_terminal_that_is_not_read_does_not_block_the_log_file()
     {
         const string IntoUnreadPipe = """p=$(mktemp -u) && mkfifo $p && exec 1<>$p && rm $p && LOG_LEVEL=trace exec "$@" """;
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "", "sh", "-c", IntoUnreadPipe, "sh");

@@ -62,7 +62,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>arcadedb 5275. A wiped voter counts only after <c>replace</c>, so that comes before the next wipe.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_stop_a_kill_or_a_wipe_of_a_node_leaves_the_list_of_members_as_it_is()
+    public async Task Stopping_killing_or_wiping_a_node_does_not_change_the_member_list()
     {
         using RealCluster cluster = new(RealCluster.Quick);
         await StartAsync(cluster, 1, 2, 3);
@@ -88,7 +88,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>tikv 4045.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_transfer_to_a_learner_during_its_promotion_ends_and_reads_go_on()
+    public async Task A_transfer_to_a_learner_during_its_promotion_finishes_and_reads_continue()
     {
         using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
         await StartAsync(cluster, 1, 2);
@@ -115,7 +115,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>etcd 6361.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Nodes_that_join_a_restored_node_have_its_backup()
+    public async Task Nodes_that_join_a_restored_node_get_the_data_of_its_backup()
     {
         using RealCluster old = new(RealCluster.Quick, nodes: 1);
         await StartAsync(old, 1);

@@ -16,7 +16,7 @@ public sealed class RequestCountTests
 
     [Theory]
     [Faces]
-    public Task Each_request_counts_once_with_its_face_outcome_and_time(Face face) => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
+    public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(Face face) => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
     {
         (IKeyValueClient client, string node, string label) = (cluster.Connect(face), cluster.Nodes.Endpoints[0], $"face={face}".ToLowerInvariant());
         (string put, string get) = face.IsEtcd() ? ("method=etcdserverpb.KV/Put", "method=etcdserverpb.KV/Range")
@@ -41,7 +41,7 @@ public sealed class RequestCountTests
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task A_request_without_a_login_or_a_permission_counts(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task An_unauthenticated_or_unauthorized_request_is_counted(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         Assert.Equal(ErrorCodes.Unauthenticated, await cluster.Connect(face).GetAsync("own/a").OutcomeAsync());
@@ -51,7 +51,7 @@ public sealed class RequestCountTests
     });
 
     [Fact]
-    public Task Made_up_paths_share_one_series_for_each_face_and_probes_are_no_requests() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task Unknown_paths_share_one_series_per_front_end_and_probes_are_not_counted_as_requests() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{node}") };
@@ -78,7 +78,7 @@ public sealed class RequestCountTests
     });
 
     [Fact]
-    public Task An_application_hears_the_answers_over_HTTP_from_the_released_meter() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task An_application_can_observe_HTTP_responses_through_the_released_meter() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}") };
         (await http.GetAsync(new Uri("/typo", UriKind.Relative))).Dispose();
@@ -99,7 +99,7 @@ public sealed class RequestCountTests
     });
 
     [Fact]
-    public Task Calls_and_the_store_appear_under_the_names_of_etcd() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task Calls_and_the_store_are_reported_under_the_metric_names_of_etcd() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
         (IKeyValueClient client, string node) = (cluster.Connect(Face.Grpc), cluster.Nodes.Endpoints[0]);
         await client.PutAsync("key", "value");

@@ -10,7 +10,7 @@ public sealed class RequestLogTests
 {
     [Theory]
     [Faces]
-    public async Task A_large_read_leaves_one_line_with_its_caller_and_prefix_as_text_and_no_value(Face face)
+    public async Task A_large_read_logs_one_line_with_its_caller_and_escaped_prefix_and_no_value(Face face)
     {
         using Lines lines = new();
         await FaceCluster.RunAsync(1, options => (options.Monitoring.LargeRequestBytes, options.Monitoring.SlowRequestMs) = (300_000, 0), async cluster =>
@@ -33,7 +33,7 @@ public sealed class RequestLogTests
 
     [Theory]
     [Faces]
-    public async Task A_write_beyond_the_time_limit_is_slow_and_a_watch_that_outlasts_it_is_not(Face face)
+    public async Task A_write_beyond_the_time_limit_is_logged_as_slow_and_a_watch_that_outlasts_it_is_not(Face face)
     {
         using Lines lines = new();
         await FaceCluster.RunAsync(1, options => options.Monitoring.SlowRequestMs = 1, async cluster =>

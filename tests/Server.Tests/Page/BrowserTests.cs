@@ -79,7 +79,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
 
     [BrowserFact]
     [Trait("Size", "Long")]
-    public async Task A_wrong_password_a_flood_of_changes_and_an_ended_login_are_told()
+    public async Task A_wrong_password_a_flood_of_changes_and_an_ended_session_are_reported()
     {
         await SecuredNode.AddUserAsync(Store.Auth, "brief", new KeyPermission(KeyRange.Prefix("flood/"), KeyAccess.Read), new KeyPermission("calm", KeyAccess.Read));
         await Task.WhenAll(Enumerable.Range(0, 1_100).Select(async at => await Store.PutAsync($"flood/{at}", "v")));
@@ -100,7 +100,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
 
     [BrowserFact]
     [Trait("Size", "Long")]
-    public async Task A_follower_shows_a_killed_leader_its_successor_and_its_own_end_and_return()
+    public async Task A_follower_shows_a_killed_leader_its_successor_and_its_own_outage_and_recovery()
     {
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts + "[raft.snapshot]\nmax_log_entries_before_snapshot = 20");
         int leader = await cluster.LeaderAsync(), own = (leader % 3) + 1;

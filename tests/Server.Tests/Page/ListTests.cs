@@ -9,7 +9,7 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
     private IKeyValueClient Store => node.Engine.Client;
 
     [Fact]
-    public async Task Pages_have_each_readable_key_and_folder_once_and_no_other()
+    public async Task Pages_list_each_readable_key_and_folder_once_and_nothing_else()
     {
         Random random = new(7);
         string Draw(int max) => "m/" + new string(random.GetItems<char>("ab/0.", random.Next(1, max)));

@@ -12,7 +12,7 @@ public sealed class ServiceTests
     private const string Markup = "<img src=x onerror=alert(1)>";
 
     [Fact]
-    public async Task The_list_has_no_state_and_a_node_without_services_offers_none()
+    public async Task The_service_list_contains_no_state_and_a_node_without_services_hides_the_view()
     {
         await using EmbeddedTestCluster with = await SteadyCluster.StartAsync(1, new Till().Services.WithHttpApi());
         await using EmbeddedTestCluster without = await SteadyCluster.StartAsync(1, new EngineServices().WithHttpApi());
@@ -51,7 +51,7 @@ public sealed class ServiceTests
     }
 
     [BrowserFact]
-    public async Task A_follower_shows_what_has_failed_as_text_and_only_with_the_right_to_inspect()
+    public async Task A_follower_shows_failures_as_text_and_only_with_the_inspect_permission()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new Till().Services.WithHttpApi());
         (IServiceClient till, StoreAuth auth) = (cluster[1].Service(Name), cluster[1].Client.Auth);

@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Page;
 public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Fact]
-    public async Task The_monitoring_port_of_a_follower_tells_lag_and_round_trips_without_a_login_and_has_no_keys()
+    public async Task The_monitoring_port_of_a_follower_reports_lag_and_round_trips_without_authentication_and_serves_no_keys()
     {
         int[] ports = FreePorts.Take(2);
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new EngineServices().WithHttpApi(), options =>
@@ -55,7 +55,7 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
     [InlineData("root", true, true)]
     [InlineData("app", false, true)]
     [InlineData("nobody", false, false)]
-    public async Task A_user_is_offered_only_the_views_that_would_not_refuse_it(string user, bool top, bool keys)
+    public async Task A_user_is_offered_only_the_views_that_it_has_permission_for(string user, bool top, bool keys)
     {
         if (user == "nobody") await SecuredNode.AddUserAsync(node.Engine.Client.Auth, user);
         JsonElement state = JsonElement.Parse((await node.SendAsync("/ui/state", null, await node.TokenOfAsync(user))).Line);
@@ -89,7 +89,7 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
     [InlineData("POST", "/login", false, 400)]
     [InlineData("OPTIONS", "/login", false, 405)]
     [InlineData("POST", "/put", true, 400)]
-    public async Task A_browser_may_post_only_the_login_of_the_own_page(string method, string path, bool isOwn, int status)
+    public async Task A_browser_may_post_only_to_the_login_route_and_only_from_the_nodes_own_page(string method, string path, bool isOwn, int status)
     {
         using HttpRequestMessage request = new(new HttpMethod(method), path) { Content = new StringContent("""{"user":"app","password":"secret:app"}""") };
         request.Headers.Add("Origin", $"http://{node.Address}");

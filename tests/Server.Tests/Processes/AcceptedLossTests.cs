@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Processes;
 public sealed class AcceptedLossTests
 {
     [Fact]
-    public async Task A_node_that_returns_with_what_was_given_up_keeps_it_and_says_what_to_do()
+    public async Task A_node_that_returns_with_discarded_entries_keeps_them_and_logs_what_to_do()
     {
         using RealCluster cluster = new(RealCluster.Quick);
         for (int node = 1; node <= 3; node++) cluster.Start(node);

@@ -12,7 +12,7 @@ public sealed class AcknowledgementTests
     /// <summary>The records are written and synced, then the commit that covers them is written and synced, and then the response is sent.</summary>
     [StraceFact]
     [Trait("Size", "Long")]
-    public async Task A_log_on_FASTER_has_synced_the_entry_and_the_commit_before_the_client_hears()
+    public async Task A_log_on_FASTER_syncs_the_entry_and_the_commit_before_the_response_is_sent()
     {
         List<string> calls = await TraceOnePutAsync("faster");
         int written = Next(calls, 0, call => IsOf(call, "pwrite64", ".seg") && call.Contains(Value, StringComparison.Ordinal));
@@ -24,7 +24,7 @@ public sealed class AcknowledgementTests
     }
 
     [StraceFact]
-    public async Task The_write_ahead_log_has_synced_the_entry_before_the_client_hears()
+    public async Task The_write_ahead_log_syncs_the_entry_before_the_response_is_sent()
     {
         List<string> calls = await TraceOnePutAsync("wal");
         int written = Next(calls, 0, call => IsOf(call, "pwrite64", "/wal-") && call.Contains(Value, StringComparison.Ordinal));

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Processes;
 public sealed class DirectoryTests
 {
     [Fact]
-    public async Task A_second_process_is_refused_also_where_dotnet_locks_no_files()
+    public async Task A_second_process_is_rejected_even_if_dotnet_file_locking_is_disabled()
     {
         using RealCluster cluster = new(nodes: 1);
         string config = cluster.Configure(1);
@@ -27,7 +27,7 @@ public sealed class DirectoryTests
     }
 
     [Fact]
-    public async Task A_lock_file_that_cannot_be_opened_is_not_called_in_use()
+    public async Task A_lock_file_that_cannot_be_opened_is_not_reported_as_in_use()
     {
         using RealCluster cluster = new(nodes: 1);
         File.CreateSymbolicLink(Path.Combine(cluster.MakeDataOf(1), "LOCK"), "LOCK");
@@ -38,7 +38,7 @@ public sealed class DirectoryTests
     }
 
     [Fact]
-    public async Task Another_cluster_id_is_refused_at_the_start()
+    public async Task A_different_cluster_id_is_rejected_at_startup()
     {
         using RealCluster cluster = new(nodes: 1);
         cluster.Start(1);
@@ -58,7 +58,7 @@ public sealed class DirectoryTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task The_copied_directory_of_another_node_is_refused_though_it_is_alone()
+    public async Task The_copied_directory_of_another_node_is_rejected_even_in_a_single_node_cluster()
     {
         using RealCluster cluster = new(nodes: 2);
         using (RealNode alone = RealNode.Override(cluster.Configure(1), [Only(cluster, 1)]))
@@ -91,7 +91,7 @@ public sealed class DirectoryTests
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
-    public async Task A_node_whose_directory_goes_or_is_replaced_ends_within_seconds_and_says_so(bool isReplaced, bool isDeleted)
+    public async Task A_node_whose_directory_is_removed_or_replaced_exits_within_seconds_and_logs_why(bool isReplaced, bool isDeleted)
     {
         using RealCluster cluster = new(nodes: 1);
         cluster.Start(1);
@@ -111,7 +111,7 @@ public sealed class DirectoryTests
     }
 
     [Fact]
-    public async Task Every_directory_that_a_start_makes_is_durable_and_private()
+    public async Task The_directories_and_files_created_at_startup_are_private()
     {
         if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(nodes: 1);
@@ -125,7 +125,7 @@ public sealed class DirectoryTests
 
     [StraceFact]
     [Trait("Size", "Long")]
-    public async Task The_names_of_directories_that_a_start_makes_are_synced()
+    public async Task The_directory_entries_created_at_startup_are_synced()
     {
         using RealCluster cluster = new(nodes: 1);
         string trace = Path.Combine(Path.GetDirectoryName(cluster.Configure(1))!, "trace");

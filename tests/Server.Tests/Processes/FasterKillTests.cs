@@ -6,7 +6,7 @@ public sealed class FasterKillTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Nodes_on_FASTER_keep_what_they_acknowledged_over_kill_9_of_one_and_of_all()
+    public async Task Nodes_on_FASTER_keep_acknowledged_writes_after_kill_9_of_one_node_and_of_all()
     {
         using RealCluster cluster = new(RealCluster.DefaultTimeouts + """
             [storage]

@@ -53,7 +53,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
     /// <summary>Machines are cloned for a test, and the configuration still names the originals.</summary>
     [Fact]
-    public async Task Copies_of_running_directories_that_are_started_elsewhere_end_no_node()
+    public async Task Copies_of_running_directories_that_are_started_elsewhere_do_not_stop_any_node()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "1");
@@ -99,7 +99,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Two_nodes_on_each_others_directories_refuse_to_start()
+    public async Task Two_nodes_on_each_others_directories_fail_to_start()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "1");
@@ -119,7 +119,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_machine_of_before_a_restore_ends_no_leader_and_shows_nothing_of_the_other_history()
+    public async Task A_node_from_before_a_restore_does_not_stop_the_leader_and_serves_nothing_of_the_old_lineage()
     {
         using var cluster = await StartedAsync(Compacting);
         await cluster.PutAsync("x", "backup");
@@ -153,7 +153,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task One_node_restored_from_a_foreign_backup_is_not_called_replaced()
+    public async Task A_single_node_restored_from_another_clusters_backup_cannot_be_replaced_until_it_is_reset()
     {
         using (var other = new RealCluster(RealCluster.Quick, nodes: 1))
         {
@@ -181,7 +181,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_put_back_to_an_older_image_of_its_directory_runs_and_says_what_to_do()
+    public async Task A_node_on_a_stale_copy_of_its_directory_keeps_running_and_logs_what_to_do()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "0");
@@ -218,7 +218,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Two_restored_nodes_and_an_old_one_say_why_there_is_no_leader()
+    public async Task Two_restored_nodes_and_an_old_one_log_why_there_is_no_leader()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "backup");
@@ -245,7 +245,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
     /// <summary>With a new disk and a configuration that lists only itself, the node forms its own cluster. Then the file is corrected.</summary>
     [Fact]
-    public async Task A_node_that_has_formed_a_cluster_by_itself_serves_nothing_beside_the_cluster_of_the_others()
+    public async Task A_node_that_has_formed_its_own_cluster_serves_nothing_once_it_meets_the_cluster_of_the_others()
     {
         using var cluster = await StartedAsync(RealCluster.Quick);
         await cluster.PutAsync("x", "theirs");
@@ -293,7 +293,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_is_listed_and_is_no_member_is_told_at_the_start()
+    public async Task Nodes_in_initial_cluster_that_are_not_members_are_logged_at_startup()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 2);
         string only = $$"""cluster.initial_cluster=[{ id = 1, address = "{{cluster.Addresses[0]}}" }]""";

@@ -24,7 +24,7 @@ public sealed class FullDiskTests : IDisposable
     public void Dispose() => _http.Dispose();
 
     [SmallDiskFact]
-    public async Task A_full_disk_refuses_writes_clearly_serves_reads_and_goes_on_by_itself_when_there_is_room()
+    public async Task A_full_disk_rejects_writes_clearly_serves_reads_and_resumes_by_itself_when_space_is_freed()
     {
         using RealCluster cluster = new(Snapshots, nodes: 1);
         SmallDisk disk = new(cluster.MakeDataOf(1), megabytes: 96);
@@ -63,7 +63,7 @@ public sealed class FullDiskTests : IDisposable
 
     [SmallDiskFact]
     [Trait("Size", "Long")]
-    public async Task A_node_that_starts_on_a_full_disk_serves_reads_and_goes_on_when_there_is_room()
+    public async Task A_node_that_starts_on_a_full_disk_serves_reads_and_resumes_when_space_is_freed()
     {
         using RealCluster cluster = new(Snapshots, nodes: 1);
         SmallDisk disk = new(cluster.MakeDataOf(1), megabytes: 64);
@@ -86,7 +86,7 @@ public sealed class FullDiskTests : IDisposable
 
     [SmallDiskFact]
     [Trait("Size", "Long")]
-    public async Task A_log_leaves_the_next_snapshot_its_room_however_fast_it_grows()
+    public async Task A_log_leaves_space_for_the_next_snapshot_however_fast_it_grows()
     {
         using RealCluster cluster = new(nodes: 1);
         SmallDisk disk = new(cluster.MakeDataOf(1), megabytes: 96);
@@ -110,7 +110,7 @@ public sealed class FullDiskTests : IDisposable
 
     [SmallDiskFact]
     [Trait("Size", "Long")]
-    public async Task A_follower_without_room_for_the_leaders_snapshot_says_so_and_takes_it_when_there_is()
+    public async Task A_follower_without_space_for_the_leaders_snapshot_reports_it_and_installs_it_once_there_is_space()
     {
         using RealCluster cluster = new(RealCluster.DefaultTimeouts + Snapshots);
         SmallDisk disk = new(cluster.MakeDataOf(3), megabytes: 64);

@@ -15,7 +15,7 @@ public sealed class FullStoreTests : IDisposable
     public void Dispose() => _http.Dispose();
 
     [SmallDiskFact]
-    public async Task A_full_store_stays_ready_raises_the_alarm_and_gets_room_from_deletions()
+    public async Task A_full_store_stays_ready_raises_the_alarm_and_gets_free_space_from_deletions()
     {
         using RealCluster cluster = await StartAsync(megabytes: 48);
         int count = await FillAsync(cluster);
@@ -60,7 +60,7 @@ public sealed class FullStoreTests : IDisposable
     }
 
     [SmallDiskFact]
-    public async Task A_lease_is_renewed_and_expires_on_a_full_disk_and_its_keys_give_their_room_back()
+    public async Task A_lease_is_renewed_and_expires_on_a_full_disk_and_its_keys_free_their_space()
     {
         using RealCluster cluster = await StartAsync(megabytes: 40);
         string lease = (await MustAsync(cluster, "lease/grant", new { ttl_secs = 5 })).GetProperty("id").GetString()!;
@@ -84,7 +84,7 @@ public sealed class FullStoreTests : IDisposable
     }
 
     [SmallDiskFact]
-    public async Task Followers_with_less_room_than_their_leader_stop_growth_before_it_blocks_deletions()
+    public async Task Followers_with_less_space_than_their_leader_stop_growth_before_it_blocks_deletions()
     {
         using RealCluster cluster = new();
         for (int node = 1; node <= 3; node++) cluster.Start(node, new SmallDisk(cluster.MakeDataOf(node), megabytes: node == 1 ? 400 : 40).Around());
@@ -109,7 +109,7 @@ public sealed class FullStoreTests : IDisposable
 
     [ReleasedTheory(NeedsSmallDisk = true)]
     [InlineData("0.3.0")]
-    public async Task A_volume_that_a_release_has_filled_gets_room_from_deletions(string release)
+    public async Task A_volume_that_an_earlier_release_has_filled_gets_free_space_from_deletions(string release)
     {
         using RealCluster cluster = new(nodes: 1);
         cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes: 48).AroundAfter(ReleasedTheoryAttribute.ProgramOf(release)));
@@ -123,7 +123,7 @@ public sealed class FullStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Delete_compact_and_defrag_take_the_values_out_of_pages_and_history()
+    public async Task Delete_compact_and_defrag_remove_the_values_from_pages_and_history()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int i = 0; i < 400; i++) await MustAsync(cluster, "put", new { key = $"k{i}", value = Value });
@@ -141,7 +141,7 @@ public sealed class FullStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task The_quota_raises_the_alarm_while_it_refuses_writes()
+    public async Task The_quota_raises_the_alarm_while_it_rejects_writes()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[store]\nmax_bytes = 450000");
         Assert.False(await HasAlarmAsync(cluster, 1));

@@ -18,7 +18,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Garbage_on_a_real_port_disturbs_nothing_and_is_said_once_for_its_source()
+    public async Task Garbage_on_a_real_port_disturbs_nothing_and_is_logged_once_per_source()
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);
         long term = await cluster.TermOfAsync(1);
@@ -56,7 +56,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_body_of_100_megabytes_is_refused_without_being_kept(bool isChunked)
+    public async Task A_body_of_100_megabytes_is_rejected_without_being_buffered(bool isChunked)
     {
         const int Clients = 4;
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
@@ -83,7 +83,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_node_of_another_cluster_is_refused_and_both_say_so_once()
+    public async Task A_node_of_another_cluster_is_rejected_and_both_sides_log_it_once()
     {
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader: 1);
         long term = await cluster.TermOfAsync(1);

@@ -9,7 +9,7 @@ public sealed class LostPartTests
     private const string CannotBeRead = "a snapshot that it depends on, is corrupted or missing";
 
     [Fact]
-    public async Task A_lone_node_without_its_newest_segment_says_so_and_does_not_lead()
+    public async Task A_single_node_without_its_newest_segment_logs_the_loss_and_does_not_lead()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         cluster.Start(1);
@@ -32,7 +32,7 @@ public sealed class LostPartTests
     }
 
     [Fact]
-    public async Task A_node_of_three_whose_newest_segment_is_cut_short_is_filled_by_the_others()
+    public async Task A_node_of_three_whose_newest_segment_is_truncated_is_repaired_by_the_others()
     {
         using RealCluster cluster = new();
         for (int node = 1; node <= 3; node++) cluster.Start(node);

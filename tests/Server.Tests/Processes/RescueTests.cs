@@ -11,7 +11,7 @@ public sealed class RescueTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_node_whose_log_is_taken_away_saves_what_it_has_acknowledged_and_ends(bool isReplacedByCopy)
+    public async Task A_node_whose_log_is_deleted_or_replaced_saves_its_acknowledged_writes_and_exits(bool isReplacedByCopy)
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         cluster.Start(1);
@@ -34,7 +34,7 @@ public sealed class RescueTests
     }
 
     [Fact]
-    public async Task A_backup_of_a_cut_log_says_so_also_after_a_start_and_removes_nothing_beside_it()
+    public async Task A_backup_of_a_truncated_log_warns_of_missing_writes_even_after_a_restart_and_deletes_no_neighboring_files()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         cluster.Start(1);
@@ -55,7 +55,7 @@ public sealed class RescueTests
     }
 
     [Fact]
-    public async Task The_last_node_of_three_is_recovered_refuses_the_old_ones_and_takes_them_in_when_they_are_empty()
+    public async Task The_last_node_of_three_is_recovered_and_admits_the_old_nodes_only_once_they_are_empty()
     {
         using RealCluster cluster = new(RealCluster.Quick);
         for (int node = 1; node <= 3; node++) cluster.Start(node);
@@ -86,7 +86,7 @@ public sealed class RescueTests
     [Theory]
     [InlineData("wal")]
     [InlineData("faster")]
-    public async Task A_lone_node_whose_snapshot_is_away_keeps_its_log_until_the_file_is_back(string log)
+    public async Task A_single_node_whose_snapshot_is_missing_keeps_its_log_until_the_file_is_back(string log)
     {
         using RealCluster cluster = await StartWithSnapshotAsync(log);
         string[] snapshots = Directory.GetFiles(cluster.DataOf(1), "*.snap");
@@ -112,7 +112,7 @@ public sealed class RescueTests
     [Theory]
     [InlineData("memory", "This file is a node's internal snapshot")]
     [InlineData("paged", "This file is a checkpoint")]
-    public async Task A_snapshot_of_a_node_is_restored_by_way_of_a_backup(string state, string refusal)
+    public async Task A_nodes_internal_snapshot_is_restored_only_by_saving_it_as_a_backup_first(string state, string refusal)
     {
         using RealCluster cluster = await StartWithSnapshotAsync("wal", state);
         string own = Directory.GetFiles(cluster.DataOf(1), "*.snap").Max()!;

@@ -15,7 +15,7 @@ public sealed class RollingRestartTests
     private const int CallersOfAFace = 6;
 
     [Fact]
-    public async Task Stopping_each_node_in_turn_fails_no_write_of_any_face()
+    public async Task Stopping_each_node_in_turn_fails_no_write_of_any_API()
     {
         using RealCluster cluster = await RealCluster.StartAsync(3);
         await cluster.PutAsync("ready", "1");
@@ -63,7 +63,7 @@ public sealed class RollingRestartTests
     }
 
     [Fact]
-    public async Task A_write_that_arrives_during_the_start_waits_for_it()
+    public async Task A_write_that_arrives_during_startup_waits_for_it()
     {
         using RealCluster cluster = await RealCluster.StartAsync(1);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });

@@ -10,13 +10,13 @@ public sealed class ServiceOnFullDiskTests
     private const string OfFollowers = "The disk of node 2 is full";
 
     [SmallDiskFact]
-    public Task A_command_is_refused_for_the_disk_and_passes_when_there_is_room() => RunAsync(FeatureLevel.Newest, "The disk of node 1 is full");
+    public Task A_command_is_rejected_on_a_full_disk_and_succeeds_when_space_is_freed() => RunAsync(FeatureLevel.Newest, "The disk of node 1 is full");
 
     [SmallDiskFact]
-    public Task The_disk_is_named_too_when_a_release_that_names_no_cause_leads() => RunAsync(FeatureLevel.Fourth, "The disk of the leader");
+    public Task The_error_names_the_disk_even_if_the_leaders_release_reports_no_cause() => RunAsync(FeatureLevel.Fourth, "The disk of the leader");
 
     [SmallDiskFact]
-    public Task A_command_that_shrinks_passes_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, OfFollowers);
+    public Task A_shrinking_command_succeeds_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, OfFollowers);
 
     /// <summary>Runs the application. By the time the disk fills, its handler has handled every event, and old events have been dropped.</summary>
     internal static async Task<int> ServeAsync(string volume, string level, string cause)

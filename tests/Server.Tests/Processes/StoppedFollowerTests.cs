@@ -7,7 +7,7 @@ public sealed class StoppedFollowerTests
     private const int Writes = 50;
 
     [Fact]
-    public async Task A_follower_that_stands_still_holds_nobody_up_and_catches_up_by_itself()
+    public async Task A_paused_follower_blocks_no_writes_and_catches_up_by_itself()
     {
         (int leader, int other) = (1, 2);
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader);

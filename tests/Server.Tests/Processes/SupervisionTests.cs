@@ -25,7 +25,7 @@ public sealed class SupervisionTests
 
     /// <summary>Otherwise systemd's startup timeout would kill the first node of a new cluster, and a node that waits for an operator.</summary>
     [Fact]
-    public async Task A_node_without_a_majority_completes_its_start_and_is_alive_but_not_healthy()
+    public async Task A_node_without_a_majority_completes_startup_and_is_alive_but_not_healthy()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 3);
         using ServiceManager manager = new(isAbstract: true);
@@ -39,7 +39,7 @@ public sealed class SupervisionTests
     }
 
     [Fact]
-    public async Task A_service_manager_that_cannot_be_reached_costs_only_a_warning()
+    public async Task An_unreachable_service_manager_causes_only_a_warning()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         using RealNode node = Start(cluster, Path.Combine(cluster.MakeDataOf(2), "gone"), FreePorts.Take(1)[0]);

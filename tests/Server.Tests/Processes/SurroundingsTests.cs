@@ -13,7 +13,7 @@ public sealed class SurroundingsTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public async Task A_service_without_a_terminal_a_home_or_standard_streams_serves_and_outlives_SIGHUP()
+    public async Task A_service_without_a_terminal_a_home_or_standard_streams_serves_and_survives_SIGHUP()
     {
         _cluster.Start(1, "setsid", "env", "-u", "HOME", "sh", "-c", "cd /proc && exec \"$@\" <&- >&- 2>&-", "sh");
         await _cluster.PutAsync("key", "value");
@@ -24,7 +24,7 @@ public sealed class SurroundingsTests : IDisposable
     }
 
     [SmallDiskFact]
-    public async Task Without_OpenSSL_all_works_but_TLS_logins_and_S3_and_those_say_why()
+    public async Task Without_OpenSSL_only_TLS_authentication_and_S3_fail_and_they_report_why()
     {
         string[] without = WithoutOpenSsl();
         _cluster.Start(1, without);

@@ -28,7 +28,7 @@ public sealed partial class TemplateTests : IDisposable
     }
 
     [FactWith(Helm.Program)]
-    public async Task The_chart_passes_lint_and_refuses_a_misspelled_value()
+    public async Task The_chart_passes_lint_and_rejects_a_misspelled_value()
     {
         await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart);
         await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart, "--set", "restore.from=s3://a/b,archive.to=s3://a/b,archive.keySecret=key,metrics.podMonitor=true");
@@ -44,7 +44,7 @@ public sealed partial class TemplateTests : IDisposable
     [InlineData("env[0].name=DENGINE__CLUSTER__BOOTSTRAP,env[0].value=true", "sets cluster.bootstrap itself")]
     [InlineData("settings.storage.log=Memory", "loses its data")]
     [InlineData("restore.file=/backup/a.snap,restore.from=/archive", "either them or restore.file")]
-    public async Task The_chart_refuses_values_that_defeat_its_guards(string values, string reason)
+    public async Task The_chart_rejects_values_that_defeat_its_guards(string values, string reason)
     {
         using Tool helm = Helm.Start(_directory.Path, "template", "dengine", Helm.Chart, "--set", values);
 
@@ -82,7 +82,7 @@ public sealed partial class TemplateTests : IDisposable
     [InlineData("chart", true)]
     [InlineData("chart", false)]
     [InlineData("dengine.toml", true)]
-    public async Task Probes_are_answered_on_IPv4_and_where_there_is_IPv6_on_that_too(string file, bool hasIPv6)
+    public async Task Probes_are_served_on_IPv4_and_also_on_IPv6_if_it_is_available(string file, bool hasIPv6)
     {
         await RenderAsync();
         RealNode node = Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);

@@ -25,7 +25,7 @@ public sealed partial class VoteTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [StraceFact]
-    public async Task Term_and_vote_are_synced_before_a_vote_or_a_request_for_votes_leaves()
+    public async Task Term_and_vote_are_synced_before_a_vote_or_a_vote_request_is_sent()
     {
         using RealCluster cluster = new();
         for (int node = 1; node <= 3; node++) cluster.Start(node, ["strace", .. Strace.Options(OutputOf(node), Calls, hexadecimal: true)]);

@@ -34,7 +34,7 @@ public sealed class OwnQuotaTests
 
     [Theory]
     [Faces]
-    public Task A_refusal_by_a_quota_of_keys_bytes_or_leases_counts_as_the_callers_outcome(Face face) => RunAsync(
+    public Task A_rejection_by_a_key_byte_or_lease_quota_is_counted_with_the_quota_outcome(Face face) => RunAsync(
         [new(QuotaKind.Prefix, "own/keys/") { Keys = 0 }, new(QuotaKind.Prefix, "own/bytes/") { Bytes = 1 }, new(QuotaKind.User, "app") { Leases = 0 }],
         async cluster =>
         {
@@ -51,7 +51,7 @@ public sealed class OwnQuotaTests
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task A_refusal_by_a_rate_counts_as_the_callers_outcome_and_not_as_a_slow_request(Face face) => RunAsync([OneRequestASecond], async cluster =>
+    public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(Face face) => RunAsync([OneRequestASecond], async cluster =>
     {
         IKeyValueClient app = cluster.Connect(face, user: "app", timeout: TimeSpan.FromSeconds(1));
         await Waiting.UntilAsync(async () =>

@@ -33,7 +33,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task A_quota_is_named_by_two_words_and_the_option_user_only_logs_in()
+    public async Task A_quota_is_named_by_two_arguments_and_the_user_option_only_authenticates()
     {
         await AddUserAsync("bea");
 
@@ -60,7 +60,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [InlineData("lease revoke --owner app --ownerless", "exactly one of a lease ID")]
     [InlineData("lease revoke", "exactly one of a lease ID")]
     [InlineData("lease revoke 7 --owner app", "exactly one of a lease ID")]
-    public async Task A_wrong_use_says_what_is_wrong(string command, string reason)
+    public async Task A_usage_error_reports_what_is_wrong(string command, string reason)
     {
         Session refused = await RunAsync($"{command} {Root}");
         Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
@@ -80,7 +80,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Every_face_names_the_quota_of_a_prefix()
+    public async Task Every_API_names_the_exceeded_prefix_quota()
     {
         const string Named = "would exceed its quota of 0 keys";
         string token = await AddUserAsync("full"), put = $"{{'key':'{JsonCalls.Base64("full/k")}'}}";
@@ -98,7 +98,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Every_remote_face_names_the_quota_of_a_rate()
+    public async Task Every_remote_API_names_the_exceeded_rate_quota()
     {
         const string Named = "has reached its quota of 1 requests per second";
         string token = await AddUserAsync("fast"), key = $"{{'key':'{JsonCalls.Base64("fast/k")}'}}";
@@ -126,7 +126,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public void The_time_for_which_a_refusal_is_held_back_is_no_load()
+    public void The_time_for_which_a_rejection_is_delayed_does_not_count_as_load()
     {
         using RequestMeter meter = new();
         meter.StartSampling(_ => null);
@@ -140,7 +140,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [Theory]
     [InlineData("large", 100, 400_000, 2)]
     [InlineData("many", 2000, 1, 512)]
-    public async Task Only_a_bounded_part_of_the_requests_beyond_a_rate_is_held_back(string user, int calls, int valueBytes, int heldMax)
+    public async Task Only_a_bounded_number_of_the_requests_beyond_a_rate_are_delayed(string user, int calls, int valueBytes, int heldMax)
     {
         Caller caller = await LimitedAsync(user);
         byte[] value = new byte[valueBytes];
@@ -155,7 +155,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task A_deletion_takes_reads_of_single_keys_past_a_rate_and_no_range()
+    public async Task A_deleting_transaction_is_exempt_from_a_rate_with_single_key_reads_but_not_with_ranges()
     {
         Caller caller = await LimitedAsync("sly");
         TxnOperation delete = Txn.Delete("sly/none");
@@ -169,7 +169,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task A_rate_refuses_no_deletion_in_pieces_over_HTTP()
+    public async Task A_rate_limit_does_not_reject_a_deletion_in_pieces_over_HTTP()
     {
         await LimitedAsync("tidy");
         string token = await node.TokenOfAsync("tidy");

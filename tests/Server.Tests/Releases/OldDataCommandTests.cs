@@ -18,7 +18,7 @@ public sealed class OldDataCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_backup_is_refused_with_the_place()
+    public async Task A_corrupted_backup_is_rejected_with_the_offset()
     {
         byte[] bytes = await File.ReadAllBytesAsync(At("backup.snap"));
         bytes[bytes.Length / 2] ^= 1;
@@ -29,7 +29,7 @@ public sealed class OldDataCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_nodes_own_snapshot_is_not_taken_for_a_backup()
+    public async Task A_nodes_internal_snapshot_is_not_accepted_as_a_backup()
     {
         Session restored = await Session.Run("snapshot", "restore", Directory.GetFiles(At("cluster/1"), "*.snap")[0], "--data-dir", At("new/1"));
         Assert.Contains("a node's internal snapshot", restored.Error, StringComparison.Ordinal);
@@ -45,7 +45,7 @@ public sealed class OldDataCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Wal_inspect_says_what_to_do()
+    public async Task Wal_inspect_advises_starting_the_node_to_migrate_it()
     {
         Session inspected = await Session.Run("wal", "inspect", At("single/1"));
         Assert.Equal(2, inspected.ExitCode);
@@ -53,7 +53,7 @@ public sealed class OldDataCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Reset_also_removes_what_an_interrupted_migration_has_left()
+    public async Task Reset_also_removes_the_leftovers_of_an_interrupted_migration()
     {
         await File.WriteAllTextAsync(At("cluster/1/migrated-snapshot-new"), "half");
         Assert.Equal(0, (await Session.Run("reset", "--data-dir", At("cluster/1"), "--yes")).ExitCode);

@@ -6,7 +6,7 @@ public sealed class OlderNodeServiceTests
 {
     [ReleasedTheory]
     [InlineData("0.3.0")]
-    public async Task The_caller_is_told_to_upgrade_by_an_old_node_and_through_an_old_leader(string release)
+    public async Task The_caller_gets_upgrade_required_from_an_old_node_and_through_an_old_leader(string release)
     {
         using var cluster = new MixedCluster(release);
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);

@@ -31,7 +31,7 @@ public sealed class RollingUpdateTests
 
     [ReleasedTheory]
     [InlineData("0.1.0")]
-    public async Task A_cluster_without_history_is_updated_under_writes_and_gets_the_whole_store_by_the_upgrade(string release)
+    public async Task A_cluster_without_history_is_updated_under_writes_and_gets_the_full_store_API_from_the_upgrade(string release)
     {
         using var cluster = new MixedCluster(release);
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
@@ -62,7 +62,7 @@ public sealed class RollingUpdateTests
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
-    public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release)
+    public async Task A_cluster_is_updated_under_writes_and_keeps_its_users_leases_locks_watches_and_history(string release)
     {
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
@@ -121,7 +121,7 @@ public sealed class RollingUpdateTests
 
     [ReleasedTheory]
     [MemberData(nameof(ReleasesOfLowerLevel))]
-    public async Task The_released_program_takes_neither_a_backup_of_a_new_cluster_nor_a_place_in_it(string release)
+    public async Task The_released_binary_neither_restores_a_backup_of_a_new_cluster_nor_joins_it(string release)
     {
         using var cluster = new MixedCluster(release);
         RealCluster nodes = cluster.Nodes;
@@ -153,7 +153,7 @@ public sealed class RollingUpdateTests
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
-    public async Task The_released_program_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
+    public async Task The_released_binary_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
     {
         using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
         string program = ReleasedTheoryAttribute.ProgramOf(release), backup = source.DataOf(1) + ".backup";

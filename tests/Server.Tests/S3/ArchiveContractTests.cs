@@ -15,7 +15,7 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
     [Theory]
     [InlineData("directory")]
     [InS3]
-    public void A_place_that_was_never_written_is_empty(string place)
+    public void A_location_that_was_never_written_is_empty(string place)
     {
         using IArchive archive = Open(place);
         Assert.Empty(archive.List(""));
@@ -43,7 +43,7 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
     [Theory]
     [InlineData("directory")]
     [InS3]
-    public void A_file_has_its_name_only_when_it_is_complete(string place)
+    public void A_file_appears_under_its_name_only_when_it_is_complete(string place)
     {
         using IArchive archive = Open(place);
         foreach (int length in (int[])[10, S3Limits.PartBytes(1) + 10])
@@ -61,7 +61,7 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
     [Theory]
     [InlineData("directory")]
     [InS3]
-    public async Task Two_leaders_may_write_the_same_file_at_once(string place)
+    public async Task Two_leaders_may_write_the_same_file_concurrently(string place)
     {
         using IArchive one = Open(place), other = Open(place);
         byte[] bytes = Files.Random(100_000);
@@ -89,7 +89,7 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
     [Theory]
     [InlineData("directory")]
     [InS3]
-    public void An_archive_sees_nothing_of_those_beside_it_or_below_it(string place)
+    public void An_archive_sees_no_files_of_sibling_or_nested_archives(string place)
     {
         string[] prefixes = ["a", "ab", "a/b", "a/my-own-cluster", "a b+ü"];
         foreach ((int number, string prefix) in prefixes.Index())

@@ -21,7 +21,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     private readonly List<string> _said = [];
 
     [S3Fact]
-    public async Task After_kills_an_outage_of_S3_and_the_loss_of_all_disks_five_points_are_as_the_writer_saw_them()
+    public async Task After_kills_an_S3_outage_and_the_loss_of_all_disks_five_restore_points_match_what_the_writer_saw()
     {
         using BackupArchive archive = new(_location, new EngineServices().WithS3());
         using (RealCluster cluster = await RealCluster.StartAsync(3, $"""
@@ -79,7 +79,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     }
 
     [S3Fact]
-    public async Task An_encrypted_archive_gives_five_points_as_the_writer_saw_them_while_runs_are_merged_leaders_are_killed_and_a_key_is_added()
+    public async Task Five_restore_points_of_an_encrypted_archive_match_the_writes_despite_merges_leader_kills_and_a_new_key()
     {
         string location = server.LocationOf("encrypted"), keys = Path.GetTempFileName();
         try

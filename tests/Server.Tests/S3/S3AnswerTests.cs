@@ -20,7 +20,7 @@ public sealed class S3AnswerTests
     [InlineData("s3://backups/a?endpoint=hunter2:9000", "endpoint is not")]
     [InlineData("s3://backups/a?endpoint=http://me:hunter2%40127.0.0.1", "endpoint is not")]
     [InlineData("s3://backups/a?endpoint=http://127.0.0.1?token=hunter2", "endpoint is not")]
-    public void A_wrong_address_is_refused_and_not_repeated(string location, string words)
+    public void An_invalid_address_is_rejected_without_echoing_it(string location, string words)
     {
         string refusal = Assert.Throws<ArgumentException>(() => new BackupArchive(location, Services)).Message;
         Assert.Contains(words, refusal, StringComparison.Ordinal);
@@ -46,7 +46,7 @@ public sealed class S3AnswerTests
     [InlineData(400, "ExpiredToken", "have expired")]
     [InlineData(403, "AccessDenied", "Grant these credentials the permission s3:ListBucket")]
     [InlineData(404, "NoSuchBucket", "bucket \"backups\" does not exist")]
-    public void A_refusal_says_what_to_do_and_is_not_asked_for_again(int status, string code, string advice)
+    public void A_rejection_comes_with_advice_and_is_not_retried(int status, string code, string advice)
     {
         using ScriptedServer server = new(_ => (status, ScriptedServer.Error(code)));
         Assert.Contains(advice, FailureOfListing(server.Location), StringComparison.Ordinal);
@@ -54,7 +54,7 @@ public sealed class S3AnswerTests
     }
 
     [Fact]
-    public void A_call_that_is_refused_for_a_wrong_clock_is_signed_again_with_the_time_of_the_server()
+    public void A_call_that_is_rejected_for_clock_skew_is_signed_again_with_the_time_of_the_server()
     {
         DateTime serverTime = DateTime.UtcNow.AddHours(3);
         using ScriptedServer server = new(request => (SignedAt(request.Headers["X-Amz-Date"]!) - serverTime).Duration() < TimeSpan.FromMinutes(15)
@@ -68,14 +68,14 @@ public sealed class S3AnswerTests
     }
 
     [Fact]
-    public void A_clock_that_cannot_be_corrected_is_named()
+    public void A_clock_skew_that_cannot_be_corrected_is_reported()
     {
         using ScriptedServer server = new(_ => (403, ScriptedServer.Error("RequestTimeTooSkewed")));
         Assert.Contains("Correct the clock", FailureOfListing(server.Location), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_refused_upload_in_parts_names_the_right_that_a_KMS_key_needs()
+    public void A_rejected_multipart_upload_names_the_permission_that_a_KMS_key_needs()
     {
         using ScriptedServer server = new(_ => (403, ScriptedServer.Error("AccessDenied")));
         using S3Archive archive = Files.OpenS3(server.Location);
@@ -83,7 +83,7 @@ public sealed class S3AnswerTests
     }
 
     [Fact]
-    public void A_closed_port_is_named() =>
+    public void A_closed_port_is_reported() =>
         Assert.Contains($"{AwsEnvironment.ClosedEndpoint} failed: Connection refused", FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
 
     [Theory]
@@ -91,14 +91,14 @@ public sealed class S3AnswerTests
     [InlineData("Welcome")]
     [InlineData("<html><body>Welcome</body></html>")]
     [InlineData("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")]
-    public void What_is_no_whole_listing_is_not_taken_for_an_empty_archive(string body)
+    public void An_invalid_or_incomplete_listing_is_not_mistaken_for_an_empty_archive(string body)
     {
         using ScriptedServer server = new(_ => (200, body));
         Assert.Contains("the endpoint", FailureOfListing(server.Location), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_busy_server_is_asked_three_times()
+    public void A_request_to_a_busy_server_is_attempted_three_times()
     {
         using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
         Assert.Contains("SlowDown", FailureOfListing(server.Location), StringComparison.Ordinal);
@@ -108,7 +108,7 @@ public sealed class S3AnswerTests
     [Theory]
     [InlineData(400, "MissingContentMD5")]
     [InlineData(501, "NotImplemented")]
-    public void A_server_that_refuses_batches_gets_single_deletions(int status, string code)
+    public void A_server_that_rejects_batches_gets_single_deletions(int status, string code)
     {
         using ScriptedServer server = new(request => request.HttpMethod == "POST" ? (status, ScriptedServer.Error(code)) : (204, ""));
         using S3Archive archive = Files.OpenS3(server.Location);
@@ -118,7 +118,7 @@ public sealed class S3AnswerTests
     }
 
     [Fact]
-    public void A_file_that_a_batch_has_left_is_a_failure()
+    public void A_file_that_a_batch_deletion_leaves_is_a_failure()
     {
         using ScriptedServer server = new(request => request.HttpMethod == "POST"
             ? (200, "<DeleteResult><Error><Key>a/f/1</Key><Code>AccessDenied</Code></Error></DeleteResult>")

@@ -15,7 +15,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task A_node_without_credentials_serves_and_says_what_it_lacks()
+    public async Task A_node_without_credentials_serves_and_logs_what_is_missing()
     {
         using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
         await cluster.UntilLoggedAsync(1, "Cannot get credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
@@ -31,7 +31,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     }
 
     [S3Fact]
-    public async Task A_wrong_secret_and_a_wrong_bucket_are_told_apart()
+    public async Task A_wrong_secret_and_a_wrong_bucket_give_different_errors()
     {
         string said = await ListAsync(server.LocationOf("a"), "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2");
         Assert.Contains("The credentials are invalid", said, StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [InlineData("<Error><Code>BadRequest</Code><Message>{0}</Message></Error>")]
     [InlineData("<html><body>{0}</body></html>")]
     [InlineData("{0}")]
-    public async Task An_answer_that_repeats_the_request_does_not_bring_its_secrets_into_a_message(string page)
+    public async Task A_response_that_echoes_the_request_does_not_leak_its_secrets_into_a_message(string page)
     {
         using ScriptedServer echo = new(request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
         string said = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");

@@ -20,7 +20,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     public void Dispose() => _link.Dispose();
 
     [S3Fact]
-    public void A_slow_link_carries_a_file_for_longer_than_it_may_be_silent()
+    public void A_transfer_over_a_slow_link_may_take_longer_than_the_inactivity_timeout()
     {
         using S3Archive archive = Open(Hasty);
         byte[] bytes = Files.Random(2 << 20);
@@ -57,7 +57,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     }
 
     [S3Fact]
-    public void A_download_goes_on_where_it_broke_off_or_fell_silent()
+    public void A_download_resumes_where_it_broke_off_or_stalled()
     {
         using S3Archive archive = Open(Hasty);
         byte[] bytes = Files.Random(1_000_000);
@@ -69,7 +69,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     }
 
     [S3Fact]
-    public void A_download_that_cannot_go_on_fails_and_does_not_look_like_a_short_file()
+    public void A_download_that_cannot_resume_fails_and_does_not_look_like_a_short_file()
     {
         using S3Archive archive = Open();
         archive.Write(Name, Files.Random(1_000_000));
@@ -81,7 +81,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     }
 
     [S3Fact]
-    public void A_reader_outlasts_an_outage_in_the_middle_of_a_file()
+    public void A_reader_survives_an_outage_in_the_middle_of_a_file()
     {
         using S3Archive place = Open();
         byte[] bytes = Files.Random(1_000_000);
@@ -98,7 +98,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     }
 
     [S3Fact]
-    public void A_download_does_not_go_on_in_another_file_of_the_same_name()
+    public void A_download_does_not_resume_in_another_file_of_the_same_name()
     {
         using S3Archive archive = Open(), direct = Files.OpenS3(server.LocationOf(_prefix));
         direct.Write(Name, Files.Random(1_000_000));

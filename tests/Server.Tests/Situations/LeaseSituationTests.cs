@@ -11,7 +11,7 @@ namespace DEngine.Server.Tests.Situations;
 public sealed class LeaseSituationTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task No_renewed_key_vanishes_when_a_leader_thaws_that_was_frozen_for_three_times_their_life()
+    public async Task No_renewed_key_is_lost_when_a_leader_resumes_after_being_frozen_for_three_times_the_TTL()
     {
         const int Leases = 20;
         TimeSpan timeToLive = TimeSpan.FromSeconds(5);
@@ -48,7 +48,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_key_ends_after_its_time_under_leaders_although_each_is_killed_before_that()
+    public async Task A_key_expires_after_its_TTL_of_leader_time_although_each_leader_is_killed_before_that()
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(10), killInterval = TimeSpan.FromSeconds(4), second = TimeSpan.FromSeconds(1);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
@@ -85,7 +85,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_key_with_a_time_to_live_arrives_by_snapshot_and_ends_when_that_node_leads()
+    public async Task A_key_with_a_time_to_live_arrives_by_snapshot_and_expires_when_that_node_leads()
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(20);
         using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog + RealCluster.DefaultTimeouts);

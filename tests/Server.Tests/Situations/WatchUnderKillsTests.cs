@@ -21,7 +21,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
     private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task Every_watcher_sees_every_acknowledged_transaction_once_whole_and_in_order()
+    public async Task Every_watcher_sees_every_acknowledged_transaction_once_atomically_and_in_order()
     {
         int seconds = int.Parse(Environment.GetEnvironmentVariable("DENGINE_KILL_SECONDS") ?? "30", CultureInfo.InvariantCulture);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);

@@ -23,7 +23,7 @@ public sealed class BlockedPoolTests : IDisposable
     }
 
     [Fact]
-    public async Task The_state_on_FASTER_gives_files_back_without_the_thread_pool()
+    public async Task The_state_on_FASTER_frees_files_without_the_thread_pool()
     {
         await RunAsync("state");
         Assert.InRange(_directory.EnumerateFiles().Sum(file => file.Length), 0, 32 << 20);
@@ -34,7 +34,7 @@ public sealed class BlockedPoolTests : IDisposable
     public Task A_cluster_keeps_its_leader_and_commits_without_the_thread_pool() => RunAsync("cluster");
 
     [Fact]
-    public Task Callers_that_block_on_an_embedded_node_are_answered_without_the_thread_pool() => RunAsync("calls");
+    public Task Callers_that_block_on_an_embedded_node_get_responses_without_the_thread_pool() => RunAsync("calls");
 
     private async Task RunAsync(string part)
     {

@@ -41,7 +41,7 @@ public sealed class FasterStateTests
     }
 
     [Fact]
-    public async Task Files_of_values_go_when_the_state_is_in_memory_again()
+    public async Task Value_files_are_deleted_when_the_state_is_switched_back_to_memory()
     {
         using RealCluster cluster = new(LittleMemory, nodes: 1);
         cluster.Start(1);

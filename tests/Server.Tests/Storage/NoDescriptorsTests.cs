@@ -12,7 +12,7 @@ public sealed class NoDescriptorsTests
     [InlineData("[storage]\nlog = 'faster'", 70, "faster-log.00000001.seg")]
     [InlineData("[storage]\nstate_machine = 'faster'\nfaster_memory_bytes = 4194304", 10, "values-*")]
     [InlineData("[raft.snapshot]\nmax_log_entries_before_snapshot = 10", 12, "*.snap")]
-    public async Task A_node_without_descriptors_waits_says_so_and_goes_on(string settings, int megabytes, string newFile)
+    public async Task A_node_without_descriptors_waits_logs_it_and_continues(string settings, int megabytes, string newFile)
     {
         if (!OperatingSystem.IsLinux()) return;
         using RealCluster cluster = new(settings, nodes: 1);

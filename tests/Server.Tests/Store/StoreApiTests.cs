@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Store;
 public sealed class StoreApiTests(ServedNode node)
 {
     [Fact]
-    public async Task A_scan_goes_on_behind_a_key_in_both_directions_and_a_delete_takes_a_prefix()
+    public async Task A_scan_continues_after_a_key_in_both_directions_and_a_delete_accepts_a_prefix()
     {
         foreach (string key in new[] { "r/a", "r/b", "r/c", "r0" }) await node.Put(key, "v");
         (string Query, string Keys)[] cases =
@@ -26,7 +26,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task A_transaction_answers_for_each_operation_of_the_branch_that_it_took()
+    public async Task A_transaction_returns_a_response_for_each_operation_of_the_branch_that_it_took()
     {
         long put = await node.Put("t/a", "1");
         const string body = """
@@ -63,7 +63,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Long_entries_are_answered_while_requests_fill_the_memory()
+    public async Task Long_entries_are_returned_while_requests_fill_the_memory()
     {
         await node.Put("long", new string('v', 20_000));
         long held = 0;
@@ -98,7 +98,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task The_id_of_a_lease_is_a_string_in_answers_and_may_be_a_number_in_requests()
+    public async Task The_id_of_a_lease_is_a_string_in_responses_and_may_be_a_number_in_requests()
     {
         Answer granted = await node.Send("/lease/grant", "{'ttl_secs':600}");
         string id = granted.Field("id").GetString()!;
@@ -127,7 +127,7 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("9223372036854775808")]
     [InlineData("9000000001")]
     [InlineData("'5'")]
-    public async Task Another_time_to_live_is_refused_with_the_limits(string text)
+    public async Task An_invalid_time_to_live_is_rejected_with_the_limits(string text)
     {
         string put = $"{{'key':'never','value':'v','ttl_secs':{text}}}";
         await AssertRefused("/put", put, "ttl_secs must be a number of seconds from 0.1 to 9000000000");
@@ -157,7 +157,7 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'==','value':1}]}", "compare[0].op must be =, !=, < or >")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'=','value':1.5}]}", "compare[0].value must be a whole number")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'value','op':'='}]}", "compare[0].value is missing")]
-    public Task A_wrong_body_is_refused_with_the_field(string path, string body, string reason) => AssertRefused(path, body, reason);
+    public Task An_invalid_body_is_rejected_with_the_field(string path, string body, string reason) => AssertRefused(path, body, reason);
 
     [Theory]
     [InlineData("/get?key=k&revision=-1", "revision must be")]
@@ -167,10 +167,10 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("/watch", "key is missing")]
     [InlineData("/watch?key=k&from_revision=now", "from_revision must be")]
     [InlineData("/lease?id=abc", "must be a lease ID")]
-    public async Task A_wrong_query_is_refused_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
+    public async Task An_invalid_query_is_rejected_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
 
     [Fact]
-    public async Task A_transaction_beyond_its_limits_is_refused_with_the_limit_however_far_beyond()
+    public async Task A_transaction_beyond_its_limits_is_rejected_with_the_limit_however_far_beyond()
     {
         static string Nested(int depth) => string.Concat(Enumerable.Repeat("{'success':[{'txn':", depth - 1))
             + "{'success':[{'put':{'key':'deep','value':'v'}}]}" + string.Concat(Enumerable.Repeat("}]}", depth - 1));

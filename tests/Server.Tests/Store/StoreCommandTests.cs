@@ -48,7 +48,7 @@ public sealed class StoreCommandTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Get_fails_and_says_more_if_a_later_page_is_compacted()
+    public async Task Get_fails_and_reports_more_true_if_a_later_page_is_compacted()
     {
         string value = new('v', 1 << 20);
         for (int i = 0; i < 5; i++) await node.Put($"cut/{i}", value);
@@ -82,7 +82,7 @@ public sealed class StoreCommandTests(ServedNode node)
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public async Task Txn_reads_json_as_editors_save_it_and_says_which_branch_ran(string encoding)
+    public async Task Txn_reads_json_as_editors_save_it_and_reports_which_branch_ran(string encoding)
     {
         string json = $$$"""
             {"compare":[{"key":"{{{encoding}}}","target":"version","op":"=","value":0}],

@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Store;
 public sealed class StoreProcessTests
 {
     [Fact]
-    public async Task Dev_serves_at_once_and_its_stop_ends_its_watches_and_its_data()
+    public async Task Dev_serves_immediately_and_its_shutdown_ends_its_watches_and_deletes_its_data()
     {
         DirectoryInfo temporary = Directory.CreateTempSubdirectory("dengine-tmpdir-");
         using RealNode dev = RealNode.Run("env", $"TMPDIR={temporary.FullName}", RealNode.Executable, "dev", "--listen", "0");
@@ -35,7 +35,7 @@ public sealed class StoreProcessTests
     }
 
     [Fact]
-    public async Task Watch_with_progress_says_when_it_is_established_and_has_every_write_from_then_on()
+    public async Task Watch_with_progress_reports_when_it_is_established_and_gets_the_next_write()
     {
         using RealCluster cluster = await RealCluster.StartAsync(1, RealCluster.Quick);
         using RealNode watch = RealNode.Run(RealNode.Executable, "watch", "reply", "--progress", "--timeout", "60", "--endpoints", cluster.Addresses[0]);
@@ -48,7 +48,7 @@ public sealed class StoreProcessTests
     }
 
     [Fact]
-    public async Task Watch_goes_on_at_another_node_without_a_gap_or_a_repeat()
+    public async Task Watch_resumes_at_another_node_without_a_gap_or_a_duplicate()
     {
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.Quick);
         int leader = await cluster.LeaderAsync();

@@ -15,7 +15,7 @@ public sealed class TimeCommandTests(ServedNode node)
     private static readonly DateTimeOffset Noon = new(2030, 5, 6, 12, 0, 0, 700, TimeSpan.Zero);
 
     [Fact]
-    public async Task The_time_that_get_shows_for_a_change_reads_watches_and_compacts_what_was_before_it()
+    public async Task The_time_that_get_shows_for_a_change_selects_the_state_before_it_for_get_scan_watch_and_compact()
     {
         long before = await node.Put("timed/a", "before");
         await node.UntilNextSecondAsync(before);
@@ -50,7 +50,7 @@ public sealed class TimeCommandTests(ServedNode node)
     [InlineData("watch k --at 1m --from-revision 3", 2, "--from-revision or --at, not both")]
     [InlineData("compact 3 --at 1m", 2, "either REVISION or --at")]
     [InlineData("compact", 2, "either REVISION or --at")]
-    public async Task A_time_that_cannot_be_used_is_refused_with_what_to_type(string command, int exitCode, string words)
+    public async Task An_unusable_time_is_rejected_with_advice(string command, int exitCode, string words)
     {
         Session session = await Run(command.Split(' '));
 
@@ -64,7 +64,7 @@ public sealed class TimeCommandTests(ServedNode node)
     [InlineData("/revision?at=2001-01-01T00:00:00%2B02:00", 409, "time_unavailable")]
     [InlineData("/times?revisions=1,x", 400, "invalid_request")]
     [InlineData("/times?revisions=999999999", 400, "future_revision")]
-    public async Task HTTP_refuses_what_it_cannot_tell(string path, int status, string code) => Assert.Equal((status, code), (await node.Get(path)).Error());
+    public async Task HTTP_rejects_invalid_or_unavailable_times_and_revisions(string path, int status, string code) => Assert.Equal((status, code), (await node.Get(path)).Error());
 
     [Theory]
     [InlineData("2030-05-06T14:30:15.25+02:00", "2030-05-06T12:30:15.250Z")]
@@ -73,7 +73,7 @@ public sealed class TimeCommandTests(ServedNode node)
     [InlineData("1.5d", "2030-05-05T00:00:00Z")]
     [InlineData("-5m", null)]
     [InlineData("1e300h", null)]
-    public void A_time_has_a_zone_or_says_how_long_ago(string text, string? expected) =>
+    public void A_time_is_either_a_timestamp_with_a_zone_or_a_duration_before_now(string text, string? expected) =>
         Assert.Equal(expected, TimeOption.Read(text, Noon, out _) is { } time ? TimeOption.Text(time) : null);
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task The_last_event_id_wins_over_the_first_revision()
+    public async Task Last_Event_ID_takes_precedence_over_from_revision()
     {
         long first = await node.Put("resumed", "1");
         long second = await node.Put("resumed", "2");
@@ -38,14 +38,14 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task A_watch_cannot_have_seen_the_future()
+    public async Task A_watch_with_a_Last_Event_ID_in_the_future_fails_with_history_changed()
     {
         using EventSource stranger = await EventSource.OpenAsync(node.Client, "key=later", lastEventId: await node.Put("later", "0") + 1_000);
         Assert.Equal((410, "history_changed"), (await Answer.Of(stranger.Response)).Error());
     }
 
     [Fact]
-    public async Task A_watch_resumes_only_in_the_history_that_it_has_begun_in()
+    public async Task A_watch_resumes_only_in_the_lineage_in_which_it_began()
     {
         long seen = await node.Put("branched", "1");
         using EventSource first = await EventSource.OpenAsync(node.Client, "key=branched");
@@ -75,7 +75,7 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Watches_leave_connections_for_others_and_a_client_that_goes_frees_its_place()
+    public async Task Watches_leave_connections_for_others_and_a_disconnected_client_frees_its_slot()
     {
         using ServedNode small = new() { Configure = options => options.Limits.MaxConnections = 8 };
         await small.InitializeAsync();

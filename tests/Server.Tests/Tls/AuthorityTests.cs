@@ -36,7 +36,7 @@ public sealed class AuthorityTests
     }
 
     [Fact]
-    public async Task An_intermediate_admits_what_lies_below_it_and_nothing_beside_or_above()
+    public async Task A_trusted_intermediate_admits_its_descendants_and_no_certificate_of_its_siblings_or_its_root()
     {
         TestCertificate ours = _company.Authority("cluster");
         await using TlsCluster cluster = new();
@@ -55,7 +55,7 @@ public sealed class AuthorityTests
     }
 
     [Fact]
-    public async Task The_dates_and_constraints_of_a_trusted_intermediate_hold()
+    public async Task The_dates_and_constraints_of_a_trusted_intermediate_are_enforced()
     {
         // Permitted: 10.0.0.0/8.
         X509Extension onlyNetTen = new("2.5.29.30", [0x30, 14, 0xA0, 12, 0x30, 10, 0x87, 8, 10, 0, 0, 0, 255, 0, 0, 0], critical: true);
@@ -74,7 +74,7 @@ public sealed class AuthorityTests
     }
 
     [Fact]
-    public async Task A_trusted_certificate_that_is_no_authority_admits_only_itself()
+    public async Task A_trusted_certificate_that_is_not_a_CA_admits_only_itself()
     {
         (TestCertificate node, TestCertificate ada) = (_company.Node("node"), _company.Client("ada"));
         await using TlsCluster cluster = new();

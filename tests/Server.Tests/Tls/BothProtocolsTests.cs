@@ -36,7 +36,7 @@ public sealed class BothProtocolsTests
     }
 
     [Fact]
-    public async Task A_watch_over_HTTP_2_streams_and_ends_when_its_client_goes()
+    public async Task A_watch_over_HTTP_2_streams_and_ends_when_its_client_disconnects()
     {
         await using TlsCluster cluster = new() { ServesEtcdApi = true };
         await cluster.StartAsync(1);
@@ -52,7 +52,7 @@ public sealed class BothProtocolsTests
     }
 
     [Fact]
-    public async Task A_refused_certificate_gets_401_and_the_reason_but_a_client_of_gRPC_is_sent_elsewhere()
+    public async Task A_rejected_certificate_gets_401_and_the_reason_but_a_gRPC_client_does_not_get_Unauthenticated()
     {
         await using TlsCluster cluster = new() { ServesEtcdApi = true };
         await cluster.StartAsync(1);
@@ -97,7 +97,7 @@ public sealed class BothProtocolsTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_stream_that_stalls_is_reset_and_its_connection_goes_on()
+    public async Task A_stream_that_stalls_is_reset_and_its_connection_stays_open()
     {
         await using TlsCluster cluster = new() { ServesEtcdApi = true };
         await cluster.StartAsync(1);

@@ -20,7 +20,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void PEM_reads_as_editors_terminals_and_other_programs_save_it()
+    public void PEM_is_read_in_the_forms_that_editors_terminals_and_other_programs_save()
     {
         Func<string, byte[]>[] forms =
         [
@@ -54,7 +54,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_used_is_named_with_the_cause()
+    public void An_unusable_file_is_reported_with_the_cause()
     {
         (string root, IssuedCertificate node) = (_authority.Root.Certificate, Issue(_authority, "node", Loopback));
         using var key = ECDsa.Create();

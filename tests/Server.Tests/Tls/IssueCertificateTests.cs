@@ -13,7 +13,7 @@ public sealed class IssueCertificateTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_kept_authority_issues_for_a_client_and_only_on_request_for_a_member()
+    public async Task A_CA_whose_key_was_kept_issues_client_certificates_and_member_certificates_only_on_request()
     {
         await InitAsync("--keep-ca-key", "--days", "30");
 
@@ -27,7 +27,7 @@ public sealed class IssueCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task An_authority_of_another_program_issues_also_from_behind_an_older_one_in_its_file()
+    public async Task A_CA_from_another_program_issues_certificates_even_if_it_follows_an_older_CA_in_its_file()
     {
         await InitAsync();
         await AppendAuthorityAsync(DateTimeOffset.UtcNow.AddDays(10));
@@ -39,7 +39,7 @@ public sealed class IssueCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refusal_says_why_and_writes_nothing()
+    public async Task A_rejected_request_reports_why_and_writes_nothing()
     {
         await AssertRefusedAsync("cannot be read", "shop");
         await InitAsync();

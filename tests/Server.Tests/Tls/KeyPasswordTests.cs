@@ -122,7 +122,7 @@ public sealed class KeyPasswordTests : IDisposable
     }
 
     [Fact]
-    public void A_PFX_file_with_an_algorithm_that_cannot_be_read_is_refused_with_that_cause_and_its_remedy()
+    public void A_PFX_file_with_an_unsupported_algorithm_is_rejected_with_that_cause_and_its_remedy()
     {
         File.WriteAllBytes(PathOf("own"), Convert.FromBase64String(PfxWithSha224));
 
@@ -145,7 +145,7 @@ public sealed class KeyPasswordTests : IDisposable
     }
 
     [Fact]
-    public void A_PFX_file_in_the_wrong_place_or_without_a_key_is_named()
+    public void A_PFX_file_in_the_wrong_setting_or_without_a_key_is_rejected_by_name()
     {
         (string pfx, string pem, string keyless) = (PathOf("own.pfx"), PathOf("root.pem"), PathOf("keyless.pfx"));
         File.WriteAllBytes(pfx, Pfx(_root.Client("ada").Alone, password: null));

@@ -42,7 +42,7 @@ public sealed class RenewalTests
     }
 
     [Fact]
-    public async Task A_node_does_not_start_with_a_certificate_that_it_cannot_show_and_names_the_file()
+    public async Task A_node_does_not_start_with_a_certificate_that_it_cannot_present_and_names_the_file()
     {
         X509Extension withMask = new(Names, [0x30, 10, 0x87, 8, 127, 0, 0, 1, 255, 0, 0, 0], critical: false);
         foreach (TestCertificate bad in new[] { WithUmlaut(), WithShortKey(), _root.Node("mask", names: withMask) })
@@ -54,7 +54,7 @@ public sealed class RenewalTests
     }
 
     [Fact]
-    public async Task A_node_that_runs_with_a_fault_takes_a_renewal_with_the_same_fault()
+    public async Task A_node_that_runs_with_a_flawed_certificate_accepts_a_renewal_with_the_same_flaw()
     {
         await using TlsCluster cluster = new();
         TestCertificate other = TestCertificate.Root("for servers");
@@ -64,7 +64,7 @@ public sealed class RenewalTests
     }
 
     [Fact]
-    public async Task A_certificate_that_is_not_valid_yet_is_taken_over_when_its_time_comes()
+    public async Task A_certificate_that_is_not_valid_yet_is_adopted_when_it_becomes_valid()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);

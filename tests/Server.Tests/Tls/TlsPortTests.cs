@@ -27,7 +27,7 @@ public sealed class TlsPortTests
     });
 
     [Fact]
-    public async Task Mutual_TLS_refuses_a_missing_a_foreign_and_an_expired_certificate_and_says_why()
+    public async Task Mutual_TLS_rejects_a_missing_a_foreign_and_an_expired_certificate_with_the_reason()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
@@ -56,7 +56,7 @@ public sealed class TlsPortTests
     }
 
     [Fact]
-    public async Task A_native_client_says_that_its_certificate_is_refused_and_goes_on_with_a_new_one()
+    public async Task A_native_client_reports_that_its_certificate_is_rejected_and_continues_with_a_new_one()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
@@ -90,7 +90,7 @@ public sealed class TlsPortTests
     }
 
     [Fact]
-    public async Task A_watch_outlasts_a_slip_in_the_renewal_of_a_certificate()
+    public async Task A_watch_survives_a_botched_renewal_of_the_client_certificate()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
@@ -131,7 +131,7 @@ public sealed class TlsPortTests
     }
 
     [Fact]
-    public async Task A_client_refuses_a_node_of_another_authority_or_another_name()
+    public async Task A_client_rejects_a_node_with_an_untrusted_CA_or_the_wrong_name()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);
@@ -146,7 +146,7 @@ public sealed class TlsPortTests
     }
 
     [Fact]
-    public async Task A_watch_over_HTTPS_ends_when_its_client_goes()
+    public async Task A_watch_over_HTTPS_ends_when_its_client_disconnects()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);

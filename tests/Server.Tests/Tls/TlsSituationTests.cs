@@ -66,7 +66,7 @@ public sealed class TlsSituationTests
     }
 
     [Fact]
-    public async Task A_node_with_a_wrong_certificate_or_none_gets_one_clear_line_on_both_sides_and_the_others_go_on()
+    public async Task A_node_with_a_wrong_certificate_or_none_is_logged_clearly_on_both_sides_and_the_others_continue()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(3);
@@ -116,7 +116,7 @@ public sealed class TlsSituationTests
     }
 
     [Fact]
-    public async Task Files_that_cannot_be_used_leave_the_old_certificate_in_place_and_one_that_ends_soon_is_a_warning_and_a_metric()
+    public async Task Unusable_files_leave_the_old_certificate_in_place_and_one_that_expires_soon_gives_a_warning_and_a_metric()
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(1);

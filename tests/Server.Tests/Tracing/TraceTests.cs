@@ -27,7 +27,7 @@ public sealed class TraceTests : IDisposable
     public void Dispose() => _listener.Dispose();
 
     [Fact]
-    public async Task A_write_at_a_follower_is_one_trace_up_to_its_commit_by_every_way_in()
+    public async Task A_write_at_a_follower_is_one_trace_up_to_its_commit_through_every_API()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.Patience }.WithEtcdApi());
         EmbeddedEngine follower = cluster.Running.First(node => node.Leader?.NodeId != node.NodeId);

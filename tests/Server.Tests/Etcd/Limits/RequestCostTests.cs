@@ -46,7 +46,7 @@ public sealed class RequestCostTests
     }
 
     [Fact]
-    public void Fields_that_are_unknown_or_given_again_are_counted_too()
+    public void Unknown_and_duplicate_fields_count_against_the_limit()
     {
         RefusedCheaply<AuthenticateRequest>(Times(Many, Field(15, 1)), "too many unknown or duplicate fields");
         RefusedCheaply<WatchRequest>(Field(1, Times(Many, Field(15, 1))), "too many unknown or duplicate fields");
@@ -71,7 +71,7 @@ public sealed class RequestCostTests
     }
 
     [Fact]
-    public void The_keys_of_a_read_of_d_engine_stay_encoded_until_they_are_needed()
+    public void The_keys_of_a_d_engine_read_stay_encoded_until_they_are_needed()
     {
         byte[] bytes = [.. Times(Many, Field(2, 7)), 0x18, 2, .. Field(2, 8, 9)];
         ClientReadRequest request = null!;

@@ -56,7 +56,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         Assert.NotEqual(0u, (await new Maintenance.MaintenanceClient(_node.Channel).HashAsync(new HashRequest(), deadline: Deadline)).Hash);
 
     [Fact]
-    public async Task A_value_as_large_as_etcd_takes_is_stored_by_default()
+    public async Task A_value_of_the_largest_size_that_etcd_accepts_is_stored_by_default()
     {
         string value = new('v', 1536 << 10);
         await _node.PutAsync("largest", value);
@@ -69,7 +69,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
     [InlineData("Mod", true, 0)]
     [InlineData("Version", true, 10_500)]
     [InlineData("Value", false, 700)]
-    public async Task A_range_of_many_keys_has_its_order_its_filter_and_its_limit(string target, bool descends, int limit)
+    public async Task A_range_of_many_keys_is_sorted_filtered_and_limited(string target, bool descends, int limit)
     {
         Random random = new(1);
         foreach (int[] some in Enumerable.Range(0, 12_000).Concat(Enumerable.Range(0, 500).Select(static i => i * 7)).Chunk(125))
@@ -97,7 +97,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_transaction_answers_each_operation_with_the_state_before_it(bool asJson)
+    public async Task Each_operation_of_a_transaction_returns_the_state_just_before_that_operation(bool asJson)
     {
         await FillAsync(3, 100_000, await _node.GrantAsync());
         RangeRequest all = Prefix("long/");
@@ -122,7 +122,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stopped_reader_gets_the_revision_that_it_began_with()
+    public async Task A_stalled_reader_gets_the_revision_at_which_its_range_began()
     {
         await FillAsync(30, Megabyte);
         using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(_node.Channel, Prefix("long/"));
@@ -143,7 +143,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
     [Theory]
     [InlineData("other")]
     [InlineData("long/8")]
-    public async Task A_compaction_does_not_cut_a_transfer_that_makes_progress(string deleted)
+    public async Task A_compaction_does_not_abort_a_transfer_that_makes_progress(string deleted)
     {
         await FillAsync(30, Megabyte);
         await _node.PutAsync("other", "1");
@@ -160,7 +160,7 @@ public sealed class StreamedResponseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_event_of_the_gateway_is_one_chunk()
+    public async Task The_gateway_sends_a_large_watch_response_as_one_HTTP_chunk()
     {
         await FillAsync(2, 200_000);
         RangeRequest keys = Prefix("long/");

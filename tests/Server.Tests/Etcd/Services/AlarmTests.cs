@@ -16,7 +16,7 @@ public sealed class AlarmTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
-    public async Task A_full_memory_budget_is_named_to_callers_and_raises_NOSPACE_until_keys_are_deleted()
+    public async Task A_full_memory_budget_is_reported_to_callers_and_raises_NOSPACE_until_keys_are_deleted()
     {
         Assert.Empty(await AlarmsAsync());
 

@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Etcd.Services;
 public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task A_lock_of_etcd_and_one_of_the_client_library_exclude_each_other()
+    public async Task An_etcd_lock_and_a_client_library_lock_exclude_each_other()
     {
         LockClient locks = new(node.Channel);
         Task<LockResponse> waiting;
@@ -37,7 +37,7 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
     }
 
     [Fact]
-    public async Task An_abandoned_call_leaves_the_key_to_its_retry()
+    public async Task An_abandoned_lock_call_does_not_delete_the_key_that_its_retry_adopted()
     {
         LockClient locks = new(node.Channel);
         LockResponse holder = await locks.LockAsync(new LockRequest { Name = Utf8("retry"), Lease = await node.GrantAsync() });

@@ -113,7 +113,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public async Task A_watch_that_was_opened_without_a_majority_ends_so_that_its_client_can_move()
+    public async Task A_watch_opened_without_a_majority_ends_so_that_its_client_can_fail_over()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(2, new EngineServices { RequestTimeout = Brief }.WithEtcdApi());
         using GrpcChannel channel = TestedCluster.OpenChannel(cluster.Endpoints[0]);

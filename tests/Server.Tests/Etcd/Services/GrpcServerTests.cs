@@ -59,7 +59,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task A_caller_without_a_login_reads_nothing_once_authentication_is_on()
+    public async Task A_caller_without_credentials_cannot_read_once_authentication_is_enabled()
     {
         GrpcNode guarded = new();
         await guarded.InitializeAsync();
@@ -79,7 +79,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task A_client_with_a_password_is_told_that_it_needs_none() => await RefusedAsync(
+    public async Task Authenticate_reports_that_authentication_is_not_enabled() => await RefusedAsync(
         StatusCode.FailedPrecondition,
         "etcdserver: authentication is not enabled",
         () => new DEngine.Etcd.Rpc.Auth.AuthClient(node.Channel).AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" }).ResponseAsync);

@@ -32,7 +32,7 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
     }
 
     [Fact]
-    public async Task An_answer_has_the_whole_range_however_many_pages_it_takes()
+    public async Task A_response_contains_the_complete_range_however_many_pages_it_takes()
     {
         string[] keys = ["long/f", "long/b", "long/e", "long/a", "long/d", "long/c"];
         foreach (string key in keys) await node.PutAsync(key, new string('v', 1 << 20));
@@ -58,7 +58,7 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
     }
 
     [Fact]
-    public async Task A_range_beyond_one_page_is_filtered_then_sorted_then_cut()
+    public async Task A_range_beyond_one_page_is_filtered_then_sorted_then_limited()
     {
         foreach (int[] some in Enumerable.Range(0, 10_300).Chunk(100))
             await node.Engine.Client.CommitAsync(Txn.Do(some.Select(static number => Txn.Put($"sorted/{number * 7 % 10_300}", $"{number % 1000}"))));
@@ -86,7 +86,7 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
     }
 
     [Fact]
-    public async Task Renewals_on_one_stream_are_answered_in_order_and_the_stream_ends_with_them()
+    public async Task Renewals_on_one_stream_get_responses_in_order_and_the_stream_ends_after_the_last()
     {
         long lease = await node.GrantAsync();
         (long Id, long Seconds)[] expected = [.. Enumerable.Range(1, 1000).Select(i => i % 2 == 0 ? (lease, 600L) : (-i, 0L))];

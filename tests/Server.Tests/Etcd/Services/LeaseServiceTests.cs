@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Etcd.Services;
 public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Leases_are_listed_in_the_order_in_which_they_end()
+    public async Task Leases_are_listed_in_order_of_expiry()
     {
         foreach ((long id, long seconds) in new[] { (1L, 3000L), (2, 1000), (-3, 4000), (4, 2000) })
             _ = await node.Leases.LeaseGrantAsync(new LeaseGrantRequest { ID = id, TTL = seconds });
@@ -21,7 +21,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task An_idle_stream_of_renewals_ends_without_a_leader_only_if_it_demands_one()
+    public async Task An_idle_keep_alive_stream_ends_without_a_leader_only_if_it_requires_one()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(
             2, new EngineServices().WithEtcdApi(), options => options.Election.ElectionTimeoutMaxMs = 1100);

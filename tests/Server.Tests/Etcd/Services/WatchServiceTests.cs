@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Etcd.Services;
 public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task A_progress_answer_follows_every_event_up_to_it_and_precedes_every_later_one()
+    public async Task A_progress_response_follows_every_event_up_to_its_revision_and_precedes_every_later_one()
     {
         const int Puts = 150;
         using WatchCall stream = node.OpenStream();
@@ -54,7 +54,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData(0)]
     [InlineData(200)]
     [InlineData(2000)]
-    public async Task An_event_has_the_entry_that_a_range_gives_and_the_entry_before_it(int valueBytes)
+    public async Task An_event_contains_the_same_entry_as_a_range_and_the_previous_entry(int valueBytes)
     {
         RangeRequest keys = Prefix($"whole{valueBytes}/");
         string key = $"whole{valueBytes}/key";
@@ -77,7 +77,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_watch_that_is_behind_gets_whole_revisions_together_under_the_header_of_the_last_until_it_has_caught_up(bool isFromPast)
+    public async Task A_lagging_watch_gets_batches_of_complete_revisions_under_the_header_of_the_last_until_it_catches_up(bool isFromPast)
     {
         const int Revisions = 300;
         RangeRequest keys = Prefix("joined/");
@@ -153,7 +153,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task A_refused_cancelled_or_compacted_watch_leaves_its_stream_open()
+    public async Task A_rejected_cancelled_or_compacted_watch_leaves_its_stream_open()
     {
         long old = await node.PutAsync("ends", "1");
         long kept = await node.PutAsync("ends", "2");
@@ -197,7 +197,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 5)]
-    public async Task A_large_revision_is_one_answer_unless_the_client_asks_for_fragments(bool fragment, int answers)
+    public async Task A_large_revision_is_one_response_unless_the_client_asks_for_fragments(bool fragment, int answers)
     {
         RangeRequest keys = Prefix($"large{answers}/");
         for (int i = 0; i < 5; i++) await node.PutAsync($"large{answers}/{i}", new string('v', 1 << 20));
@@ -212,7 +212,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Calls_go_on_beside_a_thousand_streams_of_which_one_is_stalled()
+    public async Task Calls_continue_with_a_thousand_open_streams_of_which_one_is_stalled()
     {
         WatchCall[] streams = [.. Enumerable.Range(0, 1000).Select(_ => node.OpenStream())];
         try
@@ -235,7 +235,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task A_node_refuses_watches_and_calls_beyond_its_limits_and_ends_its_streams_when_it_stops()
+    public async Task A_node_rejects_watches_and_calls_beyond_its_limits_and_ends_its_streams_when_it_stops()
     {
         GrpcNode small = new() { Configure = options => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (20, 1) };
         await small.InitializeAsync();

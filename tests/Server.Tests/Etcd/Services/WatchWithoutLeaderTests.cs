@@ -25,7 +25,7 @@ public sealed class WatchWithoutLeaderTests
     }
 
     [Fact]
-    public async Task A_stream_is_told_when_no_leader_comes()
+    public async Task A_stream_fails_with_no_leader_if_none_is_elected()
     {
         await using EmbeddedTestCluster cluster = await StartAloneAsync(electionTimeoutMaxMs: 1100);
         using GrpcChannel channel = TestedCluster.OpenChannel(cluster.Endpoints[0]);

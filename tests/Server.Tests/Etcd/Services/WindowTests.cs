@@ -22,7 +22,7 @@ public sealed class WindowTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connections_get_wide_windows_while_the_budget_lasts_and_give_them_back()
+    public async Task Connections_get_wide_windows_while_the_budget_lasts_and_release_them_on_close()
     {
         foreach (TcpClient client in _clients) Assert.Equal(client == _clients[16] ? Narrow : Wide, await StreamWindowAsync(client));
         await _node.PutAsync("on a narrow window", new string('x', 500_000));

@@ -19,7 +19,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     private ApiClient Api => plane.Server.Client;
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task A_writer_loses_nothing_to_an_update_while_a_pod_is_down_to_a_lost_volume_or_to_a_cold_start()
+    public async Task No_write_is_lost_to_an_update_while_a_pod_is_down_to_a_lost_volume_or_to_a_cold_start()
     {
         await using Installation release = await Installation.CreateAsync(plane, "infra");
         Kubelet kubelet = release.Kubelet;
@@ -62,7 +62,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task A_bad_value_stops_at_the_first_pod_and_helm_alone_mends_it()
+    public async Task A_bad_value_stops_the_rollout_at_the_first_pod_and_helm_alone_fixes_it()
     {
         await using Installation release = await Installation.CreateAsync(plane, "mistaken");
         string[] mistake = ["--set", "settings.store.max_bites=1", "--timeout", "3s"];
@@ -88,7 +88,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task Lost_volumes_give_no_empty_cluster_and_the_archive_brings_the_data_back()
+    public async Task Losing_all_volumes_does_not_form_an_empty_cluster_and_the_archive_restores_the_data()
     {
         await using Installation release = await Installation.CreateAsync(plane, "archived");
         await Api.CreateAsync(release.PathOf("persistentvolumeclaims"), JsonNode.Parse("""
@@ -137,7 +137,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task An_upgrade_that_would_hit_all_pods_at_once_is_refused()
+    public async Task An_upgrade_that_would_break_all_pods_together_is_rejected()
     {
         await using Installation release = await Installation.CreateAsync(plane, "refused");
         await release.HelmAsync("install");
@@ -180,7 +180,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task The_one_volume_that_is_left_brings_the_data_back()
+    public async Task A_cluster_is_recovered_from_its_only_remaining_volume()
     {
         await using Installation release = await Installation.CreateAsync(plane, "recovered");
         await release.HelmAsync("install");
@@ -233,7 +233,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare", "git")]
-    public async Task A_release_of_the_earlier_chart_keeps_its_values_its_authority_and_its_data_through_upgrades()
+    public async Task A_release_of_the_earlier_chart_keeps_its_values_its_CA_and_its_data_through_upgrades()
     {
         await using Installation release = await Installation.CreateAsync(plane, "released");
         await release.UseEarlierChartAsync();
@@ -263,7 +263,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task A_cluster_with_a_name_of_its_own_serves_with_a_Secret_like_that_of_the_example_for_cert_manager()
+    public async Task A_release_with_a_custom_name_serves_with_a_Secret_like_that_of_the_cert_manager_example()
     {
         await using Installation release = await Installation.CreateAsync(plane, "issued");
         string example = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "cert-manager.yaml"));
@@ -284,7 +284,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task An_install_into_a_namespace_that_is_not_there_yet_makes_an_authority()
+    public async Task An_install_into_a_namespace_that_does_not_exist_yet_creates_a_CA()
     {
         await using Installation release = await Installation.CreateAsync(plane, "present");
 

@@ -16,7 +16,7 @@ public sealed class RenderTests : IDisposable
     [InlineData("--set=tls.secret=own,tls.standardNames=true")]
     [InlineData("--set=recoveredNode=2")]
     [InlineData("--set=restore.from=s3://a/b")]
-    public async Task Each_rendering_of_the_same_values_is_the_same_and_has_no_Secret(string option)
+    public async Task Rendering_the_same_values_twice_gives_the_same_manifest_without_a_Secret(string option)
     {
         string first = await Helm.RunAsync(_directory.Path, "template", "dengine", Helm.Chart, option);
 
@@ -51,7 +51,7 @@ public sealed class RenderTests : IDisposable
         AssertHas(ObjectOf("Job", await RenderAsync(values)), "argocd.argoproj.io/hook: Sync\n", $"activeDeadlineSeconds: {seconds}\n");
 
     [FactWith(Helm.Program)]
-    public async Task Pods_prefer_different_zones_and_machines_beside_the_users_own_rules()
+    public async Task Pods_prefer_different_zones_and_machines_in_addition_to_the_users_own_rules()
     {
         string set = ObjectOf("StatefulSet", await RenderAsync(
             "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key=fast-disk,"
@@ -67,7 +67,7 @@ public sealed class RenderTests : IDisposable
         AssertHas(ObjectOf("StatefulSet", await RenderParentAsync("dengine.enabled=true")), "  name: shop\n", "matchLabels: { app: shop }");
 
     [FactWith(Helm.Program)]
-    public async Task A_dependency_with_a_name_of_its_own_neither_names_nor_selects_anything_of_its_parent()
+    public async Task A_dependency_with_its_own_name_neither_names_nor_selects_anything_of_its_parent()
     {
         string manifest = await RenderParentAsync("dengine.enabled=true,dengine.fullnameOverride=store,dengine.metrics.podMonitor=true");
 
@@ -106,7 +106,7 @@ public sealed class RenderTests : IDisposable
     [InlineData("service.type=LoadBalancer", "Service", "type: LoadBalancer")]
     [InlineData("service.annotations.scheme=internal", "Service", "\"scheme\":\"internal\"")]
     [InlineData("topologySpreadConstraints[0].maxSkew=1", "StatefulSet", """{"labelSelector":{"matchLabels":{"app":"dengine"}},"maxSkew":1}""")]
-    public async Task A_usual_value_reaches_its_object(string values, string kind, string expected) =>
+    public async Task A_common_chart_value_reaches_its_object(string values, string kind, string expected) =>
         AssertHas(ObjectOf(kind, await RenderAsync(values)), expected);
 
     private static void AssertHas(string text, params string[] parts) => Assert.All(parts, part => Assert.Contains(part, text, StringComparison.Ordinal));

@@ -39,7 +39,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     [InlineData("Key", Keys)]
     [InlineData("Mod", 200)]
     [InlineData("Mod", 10_001)]
-    public async Task A_range_that_is_larger_than_the_heap_is_answered(string order, int limit)
+    public async Task A_range_that_is_larger_than_the_heap_is_served(string order, int limit)
     {
         RangeRequest range = GrpcNode.Prefix(Prefix);
         (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), limit);
@@ -51,7 +51,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     }
 
     [Fact]
-    public async Task The_gateway_answers_a_range_that_is_larger_than_the_heap()
+    public async Task The_gateway_serves_a_range_that_is_larger_than_the_heap()
     {
         using HttpResponseMessage response = await SendAsync("/v3/kv/range", $"{{{RangeFields()}}}");
         using JsonDocument answer = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync());
@@ -61,7 +61,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     }
 
     [Fact]
-    public async Task Stopped_readers_fail_no_other_and_get_their_answers_when_they_go_on()
+    public async Task Stalled_readers_do_not_fail_other_clients_and_get_their_responses_when_they_resume()
     {
         RangeRequest range = GrpcNode.Prefix(Prefix);
         range.Limit = 12;
@@ -75,7 +75,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     }
 
     [Fact]
-    public async Task Stopped_watchers_hold_up_no_other_and_get_their_events_when_they_go_on()
+    public async Task Stalled_watchers_do_not_block_other_clients_and_get_their_events_when_they_resume()
     {
         long[] revisions = await RevisionsAsync();
         RangeRequest keys = GrpcNode.Prefix(Prefix);
@@ -88,7 +88,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     }
 
     [Fact]
-    public async Task Stopped_watchers_of_short_events_hold_little_and_miss_nothing()
+    public async Task Stalled_watchers_of_short_events_hold_little_memory_and_miss_nothing()
     {
         const int Puts = 3000;
         PutRequest put = new() { Key = GrpcNode.Utf8("short") };
@@ -110,7 +110,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     [InlineData("/watch")]
     [InlineData("/scan")]
     [InlineData("/txn")]
-    public async Task Stopped_clients_of_HTTP_fail_no_other(string path)
+    public async Task Stalled_HTTP_clients_do_not_fail_other_clients(string path)
     {
         foreach (long revision in (await RevisionsAsync())[..200])
         {
@@ -148,7 +148,7 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
     }
 
     [Fact]
-    public async Task Stopped_native_clients_fail_no_other()
+    public async Task Stalled_native_clients_do_not_fail_other_clients()
     {
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.Patience });
         long revision = await client.PutAsync("other", "1");

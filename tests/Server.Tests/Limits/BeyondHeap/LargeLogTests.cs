@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Limits.BeyondHeap;
 public sealed class LargeLogTests
 {
     [Fact]
-    public async Task A_log_is_inspected_in_a_heap_that_is_smaller_than_it()
+    public async Task A_log_that_is_larger_than_the_heap_can_be_inspected()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[raft.snapshot]\nenable = false");
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
@@ -29,7 +29,7 @@ public sealed class LargeLogTests
     [InlineData("wal", false)]
     [InlineData("faster", false)]
     [InlineData("wal", true)]
-    public async Task A_directory_is_saved_and_recovered_in_a_heap_that_is_smaller_than_it(string log, bool hasCheckpoints)
+    public async Task A_data_directory_that_is_larger_than_the_heap_can_be_saved_and_recovered(string log, bool hasCheckpoints)
     {
         const int Puts = 120;
         string[] command = [.. WithHeapOf(64), RealNode.Executable];

@@ -61,7 +61,7 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
     [InlineData("Key", true)]
     [InlineData("Mod", true)]
     [InlineData("Value", false)]
-    public async Task A_range_with_a_limit_that_fits_is_answered_in_its_order(string order, bool descends)
+    public async Task A_range_with_a_limit_that_fits_is_returned_in_the_requested_order(string order, bool descends)
     {
         RangeRequest range = GrpcNode.Prefix(Prefix);
         (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), 8);

@@ -14,7 +14,7 @@ public sealed class FailedRecoverTests
         """;
 
     [SmallDiskFact]
-    public async Task A_damaged_value_on_a_short_volume_is_named_and_the_directory_is_to_be_kept()
+    public async Task A_corrupted_value_on_a_nearly_full_volume_is_reported_with_the_advice_to_keep_the_directory()
     {
         using RealCluster cluster = await StartAsync();
         string page = await KillAndDamageAsync(cluster);
@@ -28,7 +28,7 @@ public sealed class FailedRecoverTests
     }
 
     [StraceFact]
-    public async Task A_page_that_cannot_be_read_is_named_with_the_ways_out()
+    public async Task An_unreadable_page_is_reported_with_the_recovery_options()
     {
         const string Reads = "read,pread64,copy_file_range,sendfile,ioctl";
         using RealCluster cluster = await StartAsync();

@@ -17,7 +17,7 @@ public sealed class OfflineSaveTests : IDisposable
     [Theory]
     [InlineData("new")]
     [InlineData(null)]
-    public async Task A_damaged_value_that_the_log_has_replaced_and_compacted_is_not_missed(string? next)
+    public async Task A_corrupted_value_that_the_log_has_replaced_and_compacted_is_not_needed(string? next)
     {
         using RealCluster cluster = await StartAsync();
         await using (DEngineClient client = ClientOf(cluster))
@@ -43,7 +43,7 @@ public sealed class OfflineSaveTests : IDisposable
     [InlineData("live")]
     [InlineData("in history")]
     [InlineData("compared")]
-    public async Task A_lost_value_that_is_needed_is_named_with_its_file_and_the_ways_out(string need)
+    public async Task A_lost_value_that_is_needed_is_reported_with_its_file_and_the_recovery_options(string need)
     {
         using RealCluster cluster = await StartAsync();
         await using (DEngineClient client = ClientOf(cluster))
@@ -62,7 +62,7 @@ public sealed class OfflineSaveTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_page_is_named_with_the_ways_out()
+    public async Task A_missing_page_is_reported_with_the_recovery_options()
     {
         using RealCluster cluster = await StartAsync();
         string page = await KillAndDamageAsync(cluster);
@@ -75,7 +75,7 @@ public sealed class OfflineSaveTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_value_is_taken_from_the_log_that_still_has_it()
+    public async Task A_corrupted_value_is_taken_from_the_log_that_still_has_it()
     {
         using RealCluster cluster = await StartAsync(keepsLog: true);
         await KillAndDamageAsync(cluster);

@@ -44,7 +44,7 @@ public sealed class OnlineBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_plain_download_fails_and_does_not_end_like_a_whole_one()
+    public async Task A_plain_HTTP_download_fails_instead_of_appearing_complete()
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
 
@@ -52,7 +52,7 @@ public sealed class OnlineBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_of_etcd_is_told_the_cause()
+    public async Task An_etcd_client_gets_the_cause()
     {
         using GrpcChannel channel = GrpcChannel.ForAddress(
             $"http://{_cluster.Endpoints}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false } });

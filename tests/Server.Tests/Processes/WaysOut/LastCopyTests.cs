@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Processes.WaysOut;
 public sealed class LastCopyTests
 {
     [Fact]
-    public async Task A_learner_with_the_longest_log_is_not_given_up_and_its_directory_begins_a_new_cluster()
+    public async Task A_learner_with_the_longest_log_is_not_given_up_and_its_directory_seeds_a_new_cluster()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 2) { Founder = 1, LearnerStatus = "read_only" };
         PagedCluster.StartAll(cluster);
@@ -39,7 +39,7 @@ public sealed class LastCopyTests
     }
 
     [Fact]
-    public async Task Nodes_that_may_all_have_lost_unsynced_entries_go_on_when_every_one_is_started()
+    public async Task Nodes_that_may_all_have_lost_unsynced_entries_continue_once_all_are_started()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, $"{RealCluster.Quick}\n[raft.persistence]\nstrategy = \"MemFirst\"");
         await PagedCluster.KillAllAsync(cluster);
@@ -55,7 +55,7 @@ public sealed class LastCopyTests
     }
 
     [Fact]
-    public async Task A_node_that_has_run_on_an_old_copy_counts_again_on_its_newest_directory()
+    public async Task A_node_that_has_run_on_a_stale_copy_counts_again_on_its_newest_directory()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.Quick);
         string data = cluster.DataOf(3);

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Processes.WaysOut;
 public sealed class MissingPageTests
 {
     [Fact]
-    public async Task With_a_page_missing_on_every_node_nothing_is_given_up_and_the_files_bring_all_keys_back()
+    public async Task With_a_page_missing_on_every_node_nothing_is_discarded_and_putting_the_files_back_restores_all_keys()
     {
         using RealCluster cluster = new(Settings);
         await FillAsync(cluster);
@@ -42,7 +42,7 @@ public sealed class MissingPageTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task An_operator_who_says_so_goes_on_with_an_empty_store()
+    public async Task An_operator_can_explicitly_continue_with_an_empty_store()
     {
         using RealCluster cluster = new(Settings, nodes: 2);
         await FillAsync(cluster);
@@ -64,7 +64,7 @@ public sealed class MissingPageTests
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Peers_repair_a_missing_page_and_a_damaged_value_by_themselves()
+    public async Task Peers_repair_a_missing_page_and_a_corrupted_value_automatically()
     {
         using RealCluster cluster = new(Settings);
         await FillAsync(cluster);
@@ -85,7 +85,7 @@ public sealed class MissingPageTests
     }
 
     [Fact]
-    public async Task A_lone_node_waits_for_a_page_that_it_cannot_open_or_find_and_serves_when_it_is_back()
+    public async Task A_single_node_does_not_start_while_a_page_is_unreadable_or_missing_and_serves_when_it_is_back()
     {
         using RealCluster cluster = new(Settings, nodes: 1);
         await FillAsync(cluster);
@@ -115,7 +115,7 @@ public sealed class MissingPageTests
     }
 
     [Fact]
-    public async Task A_lone_node_gets_rid_of_a_damaged_value_by_a_put_and_a_compaction()
+    public async Task A_single_node_gets_rid_of_a_corrupted_value_by_a_put_and_a_compaction()
     {
         using RealCluster cluster = new(Settings, nodes: 1);
         await FillAsync(cluster);
@@ -135,7 +135,7 @@ public sealed class MissingPageTests
     }
 
     [Fact]
-    public async Task The_log_names_each_damaged_key_in_turn_and_the_advised_steps_remove_it()
+    public async Task The_log_names_each_corrupted_key_in_turn_and_the_advised_steps_remove_it()
     {
         using RealCluster cluster = new(Settings, nodes: 1);
         await FillAsync(cluster);

@@ -19,7 +19,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_values_cost_their_keys_and_the_writes_that_depended_on_them()
+    public async Task Salvage_loses_the_keys_of_corrupted_values_and_the_writes_that_depended_on_them()
     {
         const string Screaming = "bell\a\u001b[2J";
         long lease = 0;
@@ -61,7 +61,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_is_listed_if_a_write_that_is_left_out_would_have_saved_it_from_its_lease()
+    public async Task A_key_is_listed_as_possibly_lost_if_an_omitted_write_would_have_detached_it_from_its_lease()
     {
         long lease = 0;
         await FillAsync(_damaged, async client =>
@@ -84,7 +84,7 @@ public sealed class SalvageTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_page_without_its_summary_costs_no_key_of_another_page_and_older_values_are_named(bool isMissing)
+    public async Task A_page_without_its_summary_loses_no_key_of_another_page_and_possibly_stale_values_are_listed(bool isMissing)
     {
         await FillAsync(_damaged, async client =>
         {
@@ -112,7 +112,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public async Task A_log_that_cannot_be_opened_costs_only_the_writes_after_the_checkpoint()
+    public async Task A_log_that_cannot_be_opened_loses_only_the_writes_after_the_checkpoint()
     {
         await FillAsync(_damaged);
         await KillAllAsync(_damaged);
@@ -130,7 +130,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public async Task A_sound_directory_is_saved_as_without_the_flag()
+    public async Task An_intact_directory_gives_the_same_backup_with_and_without_salvage()
     {
         await FillAsync(_damaged);
         await KillAllAsync(_damaged);

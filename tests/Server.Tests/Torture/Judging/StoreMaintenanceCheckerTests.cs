@@ -41,11 +41,11 @@ public sealed class StoreMaintenanceCheckerTests
         script.SendPut("a", 2, isDoctored ? Outcome.Done : Outcome.Unknown));
 
     [Fact]
-    public void A_refused_write_is_never_applied() => Judge("no call explains a revision", (script, isDoctored) =>
+    public void A_rejected_write_is_never_applied() => Judge("no call explains a revision", (script, isDoctored) =>
         script.See(script.SendPut("a", 2, isDoctored ? Outcome.Refused : Outcome.Unknown)));
 
     [Fact]
-    public void A_write_with_an_unknown_outcome_may_come_late_but_only_once() => Judge("no call explains a revision", (script, isDoctored) =>
+    public void A_write_with_an_unknown_outcome_may_be_applied_late_but_only_once() => Judge("no call explains a revision", (script, isDoctored) =>
     {
         Row late = script.SendPut("a", 5, Outcome.Unknown);
         script.Put("b", 3);
@@ -64,7 +64,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_write_is_ordered_behind_what_was_answered_before_it() => Judge("a write is ordered too early", (script, isDoctored) =>
+    public void A_write_is_ordered_after_the_responses_that_preceded_it() => Judge("a write is ordered too early", (script, isDoctored) =>
     {
         script.Read(CallKind.Range, 5);
         script.Put("a", isDoctored ? 5 : 6);
@@ -99,7 +99,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_lease_lives_for_its_time_after_a_renewal() => Judge("a lease has ended early", (script, isDoctored) =>
+    public void A_lease_lasts_for_its_TTL_after_a_renewal() => Judge("a lease has ended early", (script, isDoctored) =>
     {
         GrantWithKeys(script, "a");
         script.Wait(1);
@@ -141,7 +141,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void After_a_gap_the_judge_goes_on_from_the_keys_that_were_read() => Judge("a read has a wrong answer", (script, isDoctored) =>
+    public void After_a_gap_the_checker_continues_from_the_keys_that_were_read() => Judge("a read has a wrong answer", (script, isDoctored) =>
     {
         Row unseen = script.SendPut("a", 3, Outcome.Done);
         script.Read(CallKind.Range, 3, unseen);
@@ -151,7 +151,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_put_that_is_lost_in_a_gap_is_found() => Judge("an acknowledged write is lost", (script, isDoctored) =>
+    public void A_put_that_is_lost_in_a_gap_is_detected() => Judge("an acknowledged write is lost", (script, isDoctored) =>
     {
         Row old = script.Put("a", 2), written = script.SendPut("a", 3, Outcome.Done, old);
         script.SeeAfterGap(4, isDoctored ? old : written);
