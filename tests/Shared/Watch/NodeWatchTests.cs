@@ -10,7 +10,7 @@ public sealed class NodeWatchTests
     public void The_tests_of_this_project_are_watched() => Assert.True(NodeWatch.IsOn);
 
     [Fact]
-    public void A_test_that_passes_beside_a_crashed_node_fails_and_keeps_the_log()
+    public void A_test_that_passes_although_a_node_crashed_fails_and_keeps_the_log()
     {
         using var runner = new Runner();
         using var watch = new NodeWatch(runner);
