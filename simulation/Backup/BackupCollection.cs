@@ -31,8 +31,8 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
     /// <summary>Returns the reason why a backup of the node cannot be taken or could not be checked, or null if there is no such reason.</summary>
     public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
     {
-        if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} need not have the data of this cluster";
-        if (world.Machine is { MayHalt: true }) return "a restored cluster is judged without releases and halts";
+        if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} might not have the data of this cluster";
+        if (world.Machine is { MayHalt: true }) return "a restored cluster is checked only in runs without application releases and halts";
         if (isOfDirectory) return null;
         bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
         return serves && !node.Node!.IsStoreReleased ? null : $"{node.Id} serves no reads, or has applied nothing";
@@ -90,7 +90,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         catch (IOException refusal)
         {
             if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasDamagedPage || node.Truth.Harm != default)) return;
-            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, and is not saved: {refusal.Message}");
+            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, but its backup fails: {refusal.Message}");
         }
 
         verifier.Add(file.WrittenSpan);
@@ -100,7 +100,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
 
         // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
         if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))
-            throw new ViolationException($"BAK {node.Id} has not got back what it has lost, and the backup of its directory comes without a warning");
+            throw new ViolationException($"BAK {node.Id} has not recovered the data that it lost, but the backup of its directory has no warning");
         _taken.Add(() => backup);
         world.Contents.Add(Quantity.DirectoryBackups);
     }

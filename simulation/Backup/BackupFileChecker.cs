@@ -21,7 +21,7 @@ internal static class BackupFileChecker
     {
         SnapshotVerifier verifier = Read(backup.Bytes, ref random);
         if (!verifier.IsWhole) throw new ViolationException($"BAK {backup} does not verify: {string.Join("; ", verifier.Damage)}");
-        return verifier.Last == backup.Last ? verifier.Id : throw new ViolationException($"BAK {backup} says that it ends at {verifier.Last}");
+        return verifier.Last == backup.Last ? verifier.Id : throw new ViolationException($"BAK {backup} reports that it ends at {verifier.Last}");
     }
 
     /// <summary>Checks that corrupted copies of the backup are rejected. Every chunk is equally likely to be corrupted, however short it is.</summary>
@@ -40,10 +40,10 @@ internal static class BackupFileChecker
             flipped[at] ^= (byte)(1 << (int)random.Next(8));
             int length = random.Chance(0.5) ? borders[chunk] : at;
             Judge(flipped, $"with a flipped bit in byte {at}", ref random);
-            Judge(whole[..length], $"cut to {length} bytes", ref random);
+            Judge(whole[..length], $"truncated to {length} bytes", ref random);
         }
 
-        Judge([.. whole, 0], "with a byte behind its end", ref random);
+        Judge([.. whole, 0], "with an extra byte after its end", ref random);
 
         void Judge(byte[] damaged, string how, ref DeterministicRandom random)
         {
@@ -69,7 +69,7 @@ internal static class BackupFileChecker
     public static void JudgeInterrupted(Backup backup, SimulatedDisk disk)
     {
         if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(backup.Bytes)))
-            throw new ViolationException($"BAK a loss of power in a restore of {backup} leaves a snapshot that is not the backup");
+            throw new ViolationException($"BAK a power loss during a restore of {backup} leaves a snapshot that is not the backup");
     }
 
     private static SnapshotVerifier Read(ReadOnlySpan<byte> bytes, ref DeterministicRandom random)

@@ -123,7 +123,7 @@ internal sealed class RestoredCluster
         SimulatedNode started = _world.Nodes[position];
         bool IsRunning() => started.OwnReplica?.IsRunning != false && started.Node?.Machines?.Set.Find(MachineDefinition.PartnerName)?.IsRunning != false;
         if (!IsRunning() && !_world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 100), IsRunning))
-            throw new ViolationException($"BAK {started.Id} is restored, and its state machine does not come to run: {Phases.Describe(_world)}");
+            throw new ViolationException($"BAK {started.Id} is restored, but its state machine does not start running: {Phases.Describe(_world)}");
 
         // If the node is the only voter, it may have applied further entries in the meantime.
         if (started.Node!.AppliedIndex <= _backup.Last.Index) JudgeState(position, lacksReplies);
@@ -173,7 +173,8 @@ internal sealed class RestoredCluster
         LogPosition? last = node.Node?.Raft.Log.Last;
         Propose();
         _world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 2));
-        if (node.Node?.Raft.Log.Last != last) throw new ViolationException($"BAK {node.Id} has the old history up to {last}, and takes entries of the new one");
+        if (node.Node?.Raft.Log.Last != last)
+            throw new ViolationException($"BAK {node.Id} has the old history up to {last}, but accepts entries of the new one");
     }
 
     /// <summary>Stops a node's process and returns a copy of its data directory.</summary>
@@ -186,9 +187,9 @@ internal sealed class RestoredCluster
     private void JudgeState(int position, bool lacksReplies)
     {
         if (_world.Nodes[position].Node is not { } node || node.AppliedIndex != _backup.Last.Index)
-            throw new ViolationException($"BAK n{position + 1} is restored, and does not start with the backup: {Phases.Describe(_world)}");
+            throw new ViolationException($"BAK n{position + 1} is restored, but does not start with the backup: {Phases.Describe(_world)}");
         if (node.Digest != _reference.Digest || (!lacksReplies && node.ComputeDigest() != _reference.ComputeDigest()))
-            throw new ViolationException($"BAK {node.Id} is restored, and has another state or other sessions than the entries give");
+            throw new ViolationException($"BAK {node.Id} is restored, but its state or sessions differ from those that the entries produce");
     }
 
     private void Propose()

@@ -74,7 +74,8 @@ internal sealed class LastingFaultRun
 
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
         bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
-        if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
+        if (_operator.HasDeclinedEmptyStore)
+            return new Ending(RunVerdict.Unrecoverable, "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
         if (_members.Down is { } down)
         {
@@ -241,5 +242,5 @@ internal sealed class LastingFaultRun
         _world.AdvanceTo(end);
     }
 
-    private Ending NoWayOut(string what) => Ending.StuckIf($"OUT {what} after {_plan.Hardship}; the operator has done: {_operator.Steps}. {Phases.Describe(_world)}");
+    private Ending NoWayOut(string what) => Ending.StuckIf($"OUT {what} after {_plan.Hardship}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
 }

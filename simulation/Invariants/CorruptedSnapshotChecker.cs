@@ -43,7 +43,7 @@ internal sealed class CorruptedSnapshotChecker
         int begun = _begun.GetValueOrDefault((node, file));
         if (chunk.Offset == 0) _begun[(node, file)] = ++begun;
         if (begun > BeginningsMax && !bytes.SequenceEqual(sound.AsSpan((int)chunk.Offset, bytes.Length)))
-            throw new ViolationException($"SCRUB {node} sends {bytes.Length} bytes of {file} at {chunk.Offset} that are not what was written");
+            throw new ViolationException($"SCRUB {node} sends {bytes.Length} bytes of {file} at {chunk.Offset} that differ from what was written");
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class CorruptedSnapshotChecker
     {
         string? newest = before.Where(file => file.EndsWith(".snap", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         if (newest is not null && !after.Contains(newest, StringComparer.Ordinal))
-            throw new ViolationException($"SCRUB {node} takes {newest} away, which its log rests on, and has no other");
+            throw new ViolationException($"SCRUB {node} removes {newest}, which its log depends on, and has no other snapshot");
     }
 
     private static string FileOf(LogPosition last) => string.Create(CultureInfo.InvariantCulture, $"snapshot-{last.Index:x16}-{last.Term:x16}.snap");

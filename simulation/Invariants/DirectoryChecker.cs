@@ -92,7 +92,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         }
 
         if (node.Raft.Term > termBefore)
-            throw new ViolationException($"IDN {node.Id} goes from term {termBefore} to {node.Raft.Term} by a {kind} of {sender}, which {reason}");
+            throw new ViolationException($"IDN {node.Id} goes from term {termBefore} to {node.Raft.Term} on a {kind} from {sender}, which {reason}");
     }
 
     /// <summary>Returns true if the candidate received a vote response from the voter, and had no way of knowing that it should not count.</summary>
@@ -103,7 +103,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     public void OnVote(NodeId voter, NodeId candidate, long term)
     {
         if (voter != candidate && !_taken.Contains(((int)voter.Value - 1, candidate, term, MessageKind.VoteRequest)))
-            throw new ViolationException($"IDN {voter} votes for {candidate} in term {term}, and can know that its directory is not the member's");
+            throw new ViolationException($"IDN {voter} votes for {candidate} in term {term}, although it could know that its directory is not the member's");
     }
 
     /// <summary>Checks that a node may serve the linearizable or lease read to which it is responding.</summary>
@@ -111,7 +111,10 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         if (node.HasForeignDirectory) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
         if (_toldOff[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayMean(node.Id, node.Identity, count - 1)))
-            throw new ViolationException($"IDN {node.Id} serves more than an eventual read, and has been told that its directory is not the member's");
+        {
+            throw new ViolationException(
+                $"IDN {node.Id} serves more than an eventual read, although it has been notified that its directory is not the member's");
+        }
     }
 
     /// <summary>Returns true if <paramref name="listener"/> has been notified that <paramref name="loser"/> has lost data that it once held.</summary>
@@ -132,12 +135,12 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 
         // A new directory does not claim to belong to any history, wherever it comes from.
         if (life.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
-        if (life.IsStaleCopy && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on an older image of its directory";
+        if (life.IsStaleCopy && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
         bool isOther = IsAnswer(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
             && !IsKnown(speaker, life.Directory);
-        return isOther ? "runs on another directory than the members know" : null;
+        return isOther ? "runs on a directory other than the one that the members know" : null;
     }
 
     private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation life) =>

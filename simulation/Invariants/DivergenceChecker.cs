@@ -30,7 +30,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>Called when a node finds that its digest differs from another node's. The node serves nothing until the mismatch is resolved.</summary>
     public void OnDigestMismatch(SimulatedNode node)
     {
-        if (!_isToGoWrong) throw new ViolationException($"DIG {node.Id} doubts its state although nothing has gone wrong anywhere");
+        if (!_isToGoWrong) throw new ViolationException($"DIG {node.Id} has an unresolved digest mismatch although nothing has gone wrong anywhere");
     }
 
     /// <summary>Checks that a node that returns part of its state to a client has no unresolved digest mismatch.</summary>
@@ -51,7 +51,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     {
         _wasWrong[node.Position] |= node.HasDiverged;
         if (!node.HasDiverged && !cluster.Excuses.WrongStates.ExcusesStop(node))
-            throw new ViolationException($"DIG {node.Id} stops although its state is right: {reason}");
+            throw new ViolationException($"DIG {node.Id} stops although its state is correct: {reason}");
     }
 
     /// <summary>
@@ -65,8 +65,9 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         {
             if (!world.TakesPart(node) || node.Node is not { } running || StaysInDoubt(node)) continue;
             if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
-            if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} goes on with a state that is wrong, at entry {running.AppliedIndex}");
-            if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} still doubts its state at entry {running.DoubtIndex} although a majority is right");
+            if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} continues with a diverged state, at entry {running.AppliedIndex}");
+            if (running.DoubtIndex > 0)
+                throw new ViolationException($"DIG {node.Id} still has an unresolved digest mismatch at entry {running.DoubtIndex} although a majority is correct");
         }
     }
 }

@@ -288,7 +288,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </summary>
     private void JudgeReturn(NodeId node, NodeRecovery recovery)
     {
-        if (FindMissing(recovery.Log) is { } missing) throw new ViolationException($"DUR {node} ends its recovery at a start, and lacks entry {missing}");
+        if (FindMissing(recovery.Log) is { } missing) throw new ViolationException($"DUR {node} ends its recovery at startup, but lacks entry {missing}");
     }
 
     private void JudgeLog(NodeId node, NodeRecovery recovery)
@@ -347,7 +347,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
             }
         }
 
-        if (!isPrefix) throw new ViolationException($"ORD {node} has recovered a log up to {found.Last} that is no prefix of what was submitted to its disk");
+        if (!isPrefix)
+            throw new ViolationException($"ORD {node} has recovered a log up to {found.Last} that is not a prefix of what was submitted to its disk");
     }
 
     private static bool IsSame(RaftLog found, List<LogPosition> log, long first)

@@ -19,7 +19,7 @@ internal static class EmptyMemberChecker
         {
             if (change.NewDirectory is not { Directory: var directory }) continue;
             if (FindWrong(world, plan, leader, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
-                throw new ViolationException($"RPL {leader.Id} replaces {change.Node} by itself, {wrong}; the members were {proposed.Before}");
+                throw new ViolationException($"RPL {leader.Id} automatically replaces {change.Node}, {wrong}; the members were {proposed.Before}");
         }
     }
 

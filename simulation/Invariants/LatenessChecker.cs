@@ -83,6 +83,6 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
         if (!ReferenceEquals(item, _overdue.Item)) _overdue = (item, now);
         if (item is null || now - _overdue.Since <= Bounds.ForMessage(options)) return;
         string owed = item is PendingTimer timer ? $"fire the timer {timer.Key} (U10)" : $"give up the call {((PendingCall)item).Id.Key} (U12)";
-        throw new ViolationException($"LATE {node.Id} is idle and healthy, and for {(now - _overdue.Since).TotalMilliseconds:0} ms has failed to {owed}");
+        throw new ViolationException($"LATE {node.Id} is idle and healthy, but for {(now - _overdue.Since).TotalMilliseconds:0} ms has failed to {owed}");
     }
 }

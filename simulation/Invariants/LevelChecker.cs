@@ -33,7 +33,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
     {
         FeatureLevel said = SnapshotFormat.LevelIn(file);
         if (said < last.Stamp.Level && last.Stamp.Level > FeatureLevel.First)
-            throw new ViolationException($"LVL a backup says that it is of level {said}, and holds {last.Position} of level {last.Stamp.Level}");
+            throw new ViolationException($"LVL a backup declares level {said}, but holds {last.Position} of level {last.Stamp.Level}");
     }
 
     public bool IsReported(SimulatedNode node) => _reported.Contains(node.Id);
@@ -52,14 +52,17 @@ internal sealed class LevelChecker(SafetyChecker checker)
     {
         FeatureLevel needed = node.HasForeignDirectory ? FeatureLevel.Newest : Highest;
         if (node.Program.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))
-            throw new ViolationException($"LVL {node.Id} knows level {node.Program.Level}, its data is of {needed} at most, and it does not start: {message}");
+        {
+            throw new ViolationException(
+                $"LVL {node.Id} supports level {node.Program.Level}, and its data needs at most {needed}, but it does not start: {message}");
+        }
         _reported.Add(node.Id);
     }
 
     public void OnOutdated(NodeId reporter, OutdatedProgram report)
     {
         if (!HasRunBelow(report.Node, report.Needed) || report.Known >= report.Needed || report.Needed > Highest)
-            throw new ViolationException($"LVL {reporter} reports {report}, which is not so");
+            throw new ViolationException($"LVL {reporter} reports {report}, which is incorrect");
         _reported.Add(report.Node);
     }
 
@@ -79,7 +82,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
     public void JudgeEnd(NodeId node, LogPosition last, FeatureLevel known)
     {
         if (known < Highest && _levels.GetValueOrDefault(last) > known)
-            throw new ViolationException($"LVL {node} knows level {known}, and its log goes up to {last} of level {_levels[last]}");
+            throw new ViolationException($"LVL {node} supports level {known}, but its log goes up to {last} of level {_levels[last]}");
     }
 
     public void OnSaving(NodeId node, SnapshotCapture capture)
@@ -106,12 +109,12 @@ internal sealed class LevelChecker(SafetyChecker checker)
             : _levels.GetValueOrDefault(new LogPosition(checker.PreviousTermOf(entry.Position) ?? 0, entry.Index - 1));
         Membership? members = entry.Kind == EntryKind.Membership ? MembershipFormat.TryRead(entry.Payload.Span) : null;
         if (level < before || level != (members?.Level ?? (before == FeatureLevel.None ? level : before)))
-            throw new ViolationException($"LVL {leader} appends {entry} of level {level} behind an entry of level {before}");
+            throw new ViolationException($"LVL {leader} appends {entry} of level {level} after an entry of level {before}");
         if (level < FeatureLevel.Second && entry.Kind == EntryKind.Command
             && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)
             && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command)))
         {
-            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such command of the store");
+            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such store command");
         }
 
         if (level < FeatureLevel.Fourth && AccessCommand.TryRead(CommandIn(entry)) is { NamesService: true })
@@ -124,6 +127,6 @@ internal sealed class LevelChecker(SafetyChecker checker)
         FeatureLevel common = members.Members.ToArray().Where(member => member.IsVoter || !isForming)
             .Min(member => _programs.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));
         if (isForming ? level != common : level > common)
-            throw new ViolationException($"LVL {leader} sets level {level} by {entry.Position}, and the programs of {members} have level {common} in common");
+            throw new ViolationException($"LVL {leader} sets level {level} with {entry.Position}, but the releases of {members} have level {common} in common");
     }
 }

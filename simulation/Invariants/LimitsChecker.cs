@@ -31,16 +31,16 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>Checks a node after it has processed an event.</summary>
     public void Look(Node node)
     {
-        Hold(node, "requests to write wait", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
-        if (node.PendingWrites > 1) Hold(node, "bytes of requests to write wait", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
-        Hold(node, "requests to read wait", node.PendingReads, plan.Node.PendingReadsMax);
+        Hold(node, "write requests are pending", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
+        if (node.PendingWrites > 1) Hold(node, "bytes of write requests are pending", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
+        Hold(node, "read requests are pending", node.PendingReads, plan.Node.PendingReadsMax);
         if (!node.Raft.IsLeader) return;
         HoldRounds(node, ref _reigns[(int)node.Id.Value - 1]);
         foreach (PeerProgress peer in node.Raft.Peers)
         {
-            Hold(node, "messages are on their way to a peer", peer.Inflight.Count, plan.Node.Raft.InflightMessagesMax);
-            if (peer.Inflight.Count == 0) Hold(node, "bytes are on their way to a peer in no message", Math.Abs(peer.Inflight.Bytes), 0);
-            if (peer.Transfer is { } transfer) Hold(node, "bytes of a snapshot are on their way to a peer", transfer.Next - transfer.Confirmed, Window);
+            Hold(node, "messages are in flight to a peer", peer.Inflight.Count, plan.Node.Raft.InflightMessagesMax);
+            if (peer.Inflight.Count == 0) Hold(node, "bytes are counted as in flight to a peer without any message", Math.Abs(peer.Inflight.Bytes), 0);
+            if (peer.Transfer is { } transfer) Hold(node, "bytes of a snapshot are in flight to a peer", transfer.Next - transfer.Confirmed, Window);
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// meantime.
     /// </summary>
     public void OnLogScrubbed(NodeId node, long bytes) =>
-        Hold(node, "bytes of the log are scrubbed at once", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
+        Hold(node, "bytes of the log are scrubbed in one step", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
 
     /// <summary>Checks an append request that a leader sends.</summary>
     public void OnAppend(Node node, NodeId target, in AppendRequest request, ReadOnlySpan<Entry> entries)
@@ -105,7 +105,10 @@ internal sealed class LimitsChecker(RunPlan plan)
         pace.Since = now;
         long burst = 2L * plan.Node.Snapshots.ChunkBytes;
         if (pace.Ahead > burst)
-            throw new ViolationException($"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the {rate} a second that are allowed, and {burst} may be");
+        {
+            throw new ViolationException(
+                $"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the allowed {rate} per second; the allowed burst is {burst}");
+        }
     }
 
     /// <summary>
@@ -120,8 +123,8 @@ internal sealed class LimitsChecker(RunPlan plan)
         if (entries[^1].Index != peer.Next - 1 || entries[^1].Index <= peer.Match) return;
         long bytes = 0;
         foreach (ref readonly Entry entry in entries) bytes += entry.Size;
-        Hold(node, "bytes of entries leave for a peer, beyond what is counted", bytes - peer.Inflight.Bytes, 0);
-        Hold(node, "bytes are on their way to a peer before a message", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
+        Hold(node, "bytes of entries are sent to a peer beyond those counted as in flight", bytes - peer.Inflight.Bytes, 0);
+        Hold(node, "bytes are already in flight to a peer when a message is sent", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
     }
 
     /// <summary>Checks the number of rounds that wait for confirmation.</summary>

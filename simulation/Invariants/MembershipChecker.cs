@@ -53,7 +53,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         if (!isElected) throw new ViolationException($"MEM {node.Id} leads term {term} without the votes of a quorum; the members are {members}");
         bool isVoter = possible.Any(other => other.IsVoter(node.Id));
         for (long index = before; !isVoter && index >= raft.CommitIndex; index--) isVoter = raft.MembershipAt(index).IsVoter(node.Id);
-        if (!isVoter) throw new ViolationException($"MEM {node.Id} leads term {term} and has no vote; the members are {members}");
+        if (!isVoter) throw new ViolationException($"MEM {node.Id} leads term {term} but has no vote; the members are {members}");
     }
 
     /// <summary>
@@ -76,11 +76,12 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     public static void OnHandOver(Node node, NodeId target)
     {
         Membership members = node.Raft.Membership;
-        if (!members.IsVoter(target)) throw new ViolationException($"MEM {node.Id} hands leadership to {target}, which has no vote; the members are {members}");
-        if (members.IsWitness(target)) throw new ViolationException($"WIT {node.Id} hands leadership to {target}, a witness");
+        if (!members.IsVoter(target))
+            throw new ViolationException($"MEM {node.Id} transfers leadership to {target}, which has no vote; the members are {members}");
+        if (members.IsWitness(target)) throw new ViolationException($"WIT {node.Id} transfers leadership to {target}, a witness");
         RaftNode raft = node.Raft;
         if (!raft.IsLeader && !members.IsVoter(node.Id) && raft.MembershipIndex > raft.CommitIndex && raft.Log.Last.Term == raft.Term)
-            throw new ViolationException($"MEM {node.Id} leaves its leadership to {target}, and has not committed the members {members}");
+            throw new ViolationException($"MEM {node.Id} leaves its leadership to {target}, but has not committed the members {members}");
     }
 
     /// <summary>Checks a node at the end of a pass.</summary>
@@ -90,10 +91,10 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         RaftNode raft = node.Raft;
         bool hasCommitted = raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed == raft.Term;
         if (raft.IsLeader && hasCommitted && raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsVoter(node.Id))
-            throw new ViolationException($"MEM {node.Id} leads on in term {raft.Term}; the members have long been {raft.Membership}");
+            throw new ViolationException($"MEM {node.Id} continues to lead in term {raft.Term}; the members have long been {raft.Membership}");
         if (raft.IsLeader) JudgeDirectories(raft);
         if (raft.IsRecovering || checker.MembershipIn(raft.Log) is not { } known || known.Membership.Equals(raft.Membership)) return;
-        throw new ViolationException($"MEM {node.Id} takes the members to be {raft.Membership}; its log says, at {known.Position}, {known.Membership}");
+        throw new ViolationException($"MEM {node.Id} considers the members to be {raft.Membership}, but its log has, at {known.Position}, {known.Membership}");
     }
 
     /// <summary>Checks that a leader tracks each member only on the directory that the membership records, and not on an earlier one (Z4).</summary>
@@ -103,7 +104,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         {
             NodeIdentity known = leader.Membership.IdentityOf(peer.Id);
             if (!known.IsNone && !peer.Identity.IsNone && peer.Identity != known)
-                throw new ViolationException($"IDN {leader.Id} counts {peer.Id} on another directory than the members know it by");
+                throw new ViolationException($"IDN {leader.Id} counts {peer.Id} on a directory other than the one that the members know it by");
         }
     }
 
@@ -130,11 +131,11 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         // The very first entry lists the nodes that form the cluster, and is itself what the first leader has to commit.
         bool hasCommitted = leader.Log.TryTermAt(leader.CommitIndex, out long committed) && committed == leader.Term;
         if (!before.IsInitial && !hasCommitted)
-            throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}, and has committed nothing in term {leader.Term}");
+            throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}, but has committed nothing in term {leader.Term}");
         if (!IsDue(position, before, next))
             throw new ViolationException($"MEM {leader.Id} changes the members from {before} to {next} at {entry.Position}; nobody has asked for that");
         if (!before.IsInitial && FindLost(position, before, next) is { } lost)
-            throw new ViolationException($"MEM {leader.Id} changes {lost} with the members at {entry.Position}, from {before} to {next}");
+            throw new ViolationException($"MEM {leader.Id} changes {lost} in the membership entry at {entry.Position}, from {before} to {next}");
         foreach (ref readonly Member member in next.Members)
         {
             if (HasVote(member) && !before.IsVoter(member.Id)) JudgePromotion(leader, member, entry.Position);
@@ -181,7 +182,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         DurableShadow disk = checker.DiskOf((int)promoted.Id.Value - 1);
         var position = new LogPosition(term, owed);
         if (!disk.Holds(position) && !disk.HasLost(position))
-            throw new ViolationException($"MEM {leader.Id} gives {promoted.Id} a vote at {at}; its disk holds {disk.LastIndex} entries, and not {position}");
+            throw new ViolationException($"MEM {leader.Id} gives {promoted.Id} a vote at {at}; its disk holds {disk.LastIndex} entries, but not {position}");
     }
 
     /// <summary>

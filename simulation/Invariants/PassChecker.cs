@@ -41,7 +41,7 @@ internal sealed class PassChecker(RunPlan plan)
         state.IdleInARow = isIdle && node.NextDeadline <= now ? state.IdleInARow + 1 : 0;
         state.HasInput = state.HasEffect = false;
         if (state.IdleInARow > 1)
-            throw new ViolationException($"SPIN {node.Id} passes again and again with nothing to do: its deadline {node.NextDeadline} is over at {now}");
+            throw new ViolationException($"SPIN {node.Id} repeatedly runs passes with nothing to do: its deadline {node.NextDeadline} has passed at {now}");
     }
 
     /// <summary>Resets the counts at the start of a period in which the cluster is idle and has no faults.</summary>
@@ -59,8 +59,10 @@ internal sealed class PassChecker(RunPlan plan)
         long passesMax = framesMax * 2;
         for (int i = 0; i < _states.Length; i++)
         {
-            if (_states[i].Frames > framesMax) return $"REST n{i + 1} has sent {_states[i].Frames} frames in {time.TotalSeconds:F3} s of peace; {framesMax} are enough";
-            if (_states[i].Passes > passesMax) return $"REST n{i + 1} has made {_states[i].Passes} passes in {time.TotalSeconds:F3} s of peace; {passesMax} are enough";
+            if (_states[i].Frames > framesMax)
+                return $"REST n{i + 1} has sent {_states[i].Frames} frames in {time.TotalSeconds:F3} s of idle time; the limit is {framesMax}";
+            if (_states[i].Passes > passesMax)
+                return $"REST n{i + 1} has made {_states[i].Passes} passes in {time.TotalSeconds:F3} s of idle time; the limit is {passesMax}";
         }
 
         return "";

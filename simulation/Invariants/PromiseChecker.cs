@@ -43,7 +43,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     public void OnSend(Node node, int position, NodeId target, ReadOnlySpan<byte> frame)
     {
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
-        if (target == node.Id) throw new ViolationException($"WIRE {node.Id} sends a {kind} to itself, where nothing arrives");
+        if (target == node.Id) throw new ViolationException($"WIRE {node.Id} sends a {kind} to itself, which is never delivered");
         if (!IsPromise(kind)) return;
         var judge = new MessageChecker(this, node, position, target);
         if (_decoder.DecodePeerMessage(frame, ref judge) is var error and not DecodeError.None)
@@ -63,7 +63,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         if (_candidateLogs.TryGetValue((candidate, voter.Term), out LogPosition last) && last < voter.Log.Last)
             throw new ViolationException($"LC {voter.Id} votes in term {voter.Term} for a log up to {last}; its own ends at {voter.Log.Last}");
         if (voter.ProtectsLeader() && _candidateLogs.ContainsKey((candidate, voter.Term)) && !_invited.Contains((candidate, voter.Term)))
-            throw new ViolationException($"LEASE {voter.Id} votes in term {voter.Term} while a lease may rest on its word");
+            throw new ViolationException($"LEASE {voter.Id} votes in term {voter.Term} while a leader's lease may still depend on it");
     }
 
     /// <summary>Checks the votes of a node that considers itself elected.</summary>
@@ -86,7 +86,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             throw new ViolationException($"IDN {voter.Id} votes for {candidate} in term {term}, on a directory that no member is known by");
         directories.OnVote(voter.Id, candidate, term);
         if (!_votes.TryAdd((voter.Raft.Identity, term), (candidate, directory)) && _votes[(voter.Raft.Identity, term)] != (candidate, directory))
-            throw new ViolationException($"ES {voter.Id} votes for {candidate} in term {term}, and has voted for {_votes[(voter.Raft.Identity, term)].Node}");
+        {
+            throw new ViolationException(
+                $"ES {voter.Id} votes for {candidate} in term {term}, but has already voted for {_votes[(voter.Raft.Identity, term)].Node}");
+        }
     }
 
     private DurableShadow DiskOf(int position) => checker.DiskOf(position);
@@ -100,7 +103,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         if (entries.IsEmpty && !answer.KnowsPrevious) return;
         LogPosition previous = entries.IsEmpty ? answer.Previous : entries[^1].Position;
         if (checker.PreviousTermOf(answer.Anchor) is { } term && term != previous.Term)
-            throw new ViolationException($"REC {node.Id} gives {previous} for what precedes {answer.Anchor}; that is of term {term}");
+            throw new ViolationException($"REC {node.Id} returns {previous} as the predecessor of {answer.Anchor}, but the predecessor is of term {term}");
     }
 
     private readonly struct MessageChecker(PromiseChecker owner, Node node, int position, NodeId target) : IPeerMessageHandler
@@ -192,18 +195,23 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             // A node whose digest a majority has confirmed at that index is correct, and learners decide nothing.
             bool mayBeRight = message.Index <= node.ConfirmedDigestIndex || !node.Raft.Membership.IsVoter(target);
             if (differs && !mayBeRight && target == node.Raft.Leader && node.DoubtIndex == 0)
-                throw new ViolationException($"DIG {node.Id} differs from its leader at entry {message.Index}, tells it so, and does not doubt itself");
+            {
+                throw new ViolationException(
+                    $"DIG {node.Id} differs from its leader at entry {message.Index} and reports that to it, but does not record a digest mismatch");
+            }
         }
 
         /// <summary>Checks that a node that has lost what it acknowledged makes no promise that counts (Y1).</summary>
         private void Count(string promise, long term)
         {
-            if (_disk.IsIncomplete && !_disk.IsLossAccepted) throw new ViolationException($"REC {node.Id} {promise} in term {term}, and has lost what it acknowledged");
+            if (_disk.IsIncomplete && !_disk.IsLossAccepted)
+                throw new ViolationException($"REC {node.Id} {promise} in term {term}, although it has lost entries that it acknowledged");
         }
 
         private void Owe(bool isHeld, string promise, long term)
         {
-            if (!isHeld) throw new ViolationException($"PRM {node.Id} {promise} in term {term}, and its disk holds {_disk.HardState} and {_disk.LastIndex} entries");
+            if (!isHeld)
+                throw new ViolationException($"PRM {node.Id} {promise} in term {term}, but its disk holds {_disk.HardState} and {_disk.LastIndex} entries");
         }
     }
 }

@@ -45,16 +45,19 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
         // record.
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastDamage.Life))
-            throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
+            throw new ViolationException($"REC {node} reports that it has lost entries, but its machine has not lost power");
         if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
-            throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");
+            throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
     /// <summary>Checks a batch that a node submits to its disk. A gap must not be repaired once something has replaced the entries after it (Y5).</summary>
     public void OnSubmitted(int position, NodeId node, PersistBatch batch)
     {
         if (batch.Fills.Count > 0 && _hasChanged[position])
-            throw new ViolationException($"REC {node} fills a gap from {batch.Fills[0].Position} on, and has taken in other entries since it started");
+        {
+            throw new ViolationException(
+                $"REC {node} repairs a gap from {batch.Fills[0].Position} onward, although it has accepted other entries since it started");
+        }
         _hasChanged[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
     }
 
@@ -75,13 +78,16 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
                 break;
             case RecoveryStage.Filled:
                 if (happened.Last == log.Last && disk.FindMissing(log) is { } missing)
-                    throw new ViolationException($"REC {node} takes its log for whole again, up to {log.Last}, and lacks {missing}, which its disk had");
+                    throw new ViolationException($"REC {node} considers its log complete again up to {log.Last}, but lacks {missing}, which its disk had");
                 disk.OnRecoveryEnded();
                 break;
             case RecoveryStage.Ended:
                 if (!disk.IsLossAccepted && directory is { } own && checker.IsVoter(own)) JudgeEnd(disk, node, log);
                 if (disk.IsLossAccepted && log.Last < happened.Required)
-                    throw new ViolationException($"REC {node} takes its recovery to be over with {log.Last}, and others have kept everything up to {happened.Required}");
+                {
+                    throw new ViolationException(
+                        $"REC {node} considers its recovery complete at {log.Last}, but other nodes have kept everything up to {happened.Required}");
+                }
                 disk.OnRecoveryEnded();
                 break;
             default:
@@ -108,7 +114,10 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
 
         // Entries that were committed without this node after the others responded are not part of its loss.
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)
-            throw new ViolationException($"REC {node} accepts the loss of what is behind {happened.Required}, and had {lost}, and n{holder + 1} holds everything");
+        {
+            throw new ViolationException(
+                $"REC {node} accepts the loss of the entries after {happened.Required}, although it had {lost} and n{holder + 1} holds everything");
+        }
     }
 
     /// <summary>
@@ -121,7 +130,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         {
             LogPosition committed = checker.CommittedAt(index);
             if (disk.HasLost(committed) && !log.Contains(committed))
-                throw new ViolationException($"REC {node} takes its recovery to be over, and lacks {committed}, which is committed and its disk had");
+                throw new ViolationException($"REC {node} considers its recovery complete, but lacks {committed}, which is committed and which its disk had");
         }
     }
 

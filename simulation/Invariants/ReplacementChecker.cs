@@ -20,7 +20,7 @@ internal sealed class ReplacementChecker(SafetyChecker checker)
     {
         Member? added = leader.Node!.Raft.Membership.Find(node.Id);
         if (added is not { IsVoter: false } member || member.Address != address || (member.IsWitness && !node.IsWitness))
-            throw new ViolationException($"RPL {leader.Id} takes {node.Id} in again as {added}");
+            throw new ViolationException($"RPL {leader.Id} adds {node.Id} again as {added}");
     }
 
     /// <summary>Checks a leader's response to a replacement request.</summary>
@@ -34,16 +34,16 @@ internal sealed class ReplacementChecker(SafetyChecker checker)
         if (step.Change == MembershipTarget.Removed && !node.HasChangedDirectory)
             throw new ViolationException($"RPL {leader.Id} removes {node.Id}, which has always run on the directory that the members know");
         if (step.Reason == ReplacementReason.Unknown || (step.Reason == ReplacementReason.IsLeader && leader != node))
-            throw new ViolationException($"RPL {leader.Id} refuses to replace {node.Id}: {step.Reason}");
+            throw new ViolationException($"RPL {leader.Id} rejects the replacement of {node.Id}: {step.Reason}");
         if (step.Stage != ReplacementStage.Done && step.Reason != ReplacementReason.NotReplaced) return;
 
         Membership members = raft.MembershipAt(raft.CommitIndex);
-        string said = $"RPL {leader.Id} says of {node.Id}: {(step.Stage == ReplacementStage.Done ? "replaced" : "nothing to replace")}";
+        string said = $"RPL {leader.Id} reports for {node.Id}: {(step.Stage == ReplacementStage.Done ? "replaced" : "nothing to replace")}";
         if (members.Find(node.Id) is not { Role: MembershipRole.Voter } member) throw new ViolationException($"{said}; the members are {members}");
         if (!directories.Contains(member.Identity)) throw new ViolationException($"{said}; the members know it by a directory that it does not run on");
         if (step.Stage != ReplacementStage.Done || checker.MembershipIn(raft.Log) is not { Position.Index: > 0 and var index } known) return;
         DurableShadow disk = checker.DiskOf(node.Position);
         if (index <= checker.CommittedCount && !disk.Holds(known.Position) && !disk.HasLost(known.Position))
-            throw new ViolationException($"{said}; its disk holds {disk.LastIndex} entries, and not {known.Position}, which says so");
+            throw new ViolationException($"{said}; its disk holds {disk.LastIndex} entries, but not {known.Position}, which records that");
     }
 }

@@ -16,9 +16,9 @@ internal sealed class ReplicationProgressChecker(SafetyChecker checker)
     {
         RaftNode raft = node.Raft;
         if (raft.DurableIndex > raft.Log.LastIndex)
-            throw new ViolationException($"ACC {node.Id} holds its log to be durable up to {raft.DurableIndex}; it ends at {raft.Log.Last}");
+            throw new ViolationException($"ACC {node.Id} considers its log durable up to {raft.DurableIndex}, but the log ends at {raft.Log.Last}");
         if (!IsHeld(checker.DiskOf(position), raft, raft.DurableIndex))
-            throw new ViolationException($"ACC {node.Id} holds its log to be durable up to {raft.DurableIndex}, and its disk does not have that entry");
+            throw new ViolationException($"ACC {node.Id} considers its log durable up to {raft.DurableIndex}, but its disk does not have that entry");
         if (!raft.IsLeader) return;
         foreach (PeerProgress peer in raft.Peers) CheckPeer(node, peer);
         CheckCommit(raft);
@@ -30,7 +30,10 @@ internal sealed class ReplicationProgressChecker(SafetyChecker checker)
     public static void OnCommitted(RaftNode raft)
     {
         if (!raft.IsLeader && raft.CommitIndex > raft.AgreedIndex)
-            throw new ViolationException($"ACC {raft.Id} commits up to {raft.CommitIndex}, and has compared its log with the leader's up to {raft.AgreedIndex}");
+        {
+            throw new ViolationException(
+                $"ACC {raft.Id} commits up to {raft.CommitIndex}, but has compared its log with the leader's only up to {raft.AgreedIndex}");
+        }
     }
 
     /// <summary>
@@ -42,7 +45,7 @@ internal sealed class ReplicationProgressChecker(SafetyChecker checker)
         int holders = raft.DurableIndex > raft.CommitIndex && raft.Membership.IsVoter(raft.Id) ? 1 : 0;
         foreach (PeerProgress peer in raft.Peers) holders += peer.CountedMatch > raft.CommitIndex && raft.Membership.IsVoter(peer.Id) ? 1 : 0;
         if (holders > raft.Membership.Voters.Length / 2)
-            throw new ViolationException($"ACC {raft.Id} knows that {holders} voters hold entry {raft.CommitIndex + 1}, and has not committed it");
+            throw new ViolationException($"ACC {raft.Id} knows that {holders} voters hold entry {raft.CommitIndex + 1}, but has not committed it");
     }
 
     /// <summary>
@@ -55,26 +58,29 @@ internal sealed class ReplicationProgressChecker(SafetyChecker checker)
         if (peer.Match >= peer.Next || peer.Next > raft.Log.LastIndex + 1)
         {
             throw new ViolationException(
-                $"ACC {node.Id} knows {peer.Id} to have {peer.Match} entries and sends {peer.Next} next; its own log ends at {raft.Log.Last}");
+                $"ACC {node.Id} records that {peer.Id} has {peer.Match} entries, and sends {peer.Next} next; its own log ends at {raft.Log.Last}");
         }
 
         if (peer is { IsReplaced: true, Transfer: not null })
-            throw new ViolationException($"ACC {node.Id} keeps a transfer to {peer.Id}, and knows that its directory is gone");
+            throw new ViolationException($"ACC {node.Id} keeps a transfer to {peer.Id}, although it knows that the peer's directory is gone");
         if (peer.ConfirmedRound > raft.Round)
-            throw new ViolationException($"ACC {node.Id} takes {peer.Id} to have confirmed round {peer.ConfirmedRound}; it has started {raft.Round}");
+        {
+            throw new ViolationException(
+                $"ACC {node.Id} assumes that {peer.Id} has confirmed round {peer.ConfirmedRound}, but the last round that it started is {raft.Round}");
+        }
 
         // Only pipelined messages are counted as in flight, and each of them carries at least one entry.
         long underWayMax = peer.State == ReplicationState.Probe ? 0 : peer.Next - 1 - peer.Match;
         if (peer.Inflight.Count > underWayMax)
         {
             throw new ViolationException(
-                $"ACC {node.Id} counts {peer.Inflight.Count} messages to {peer.Id} as under way in {peer.State}; {underWayMax} can be");
+                $"ACC {node.Id} counts {peer.Inflight.Count} messages to {peer.Id} as in flight in {peer.State}; at most {underWayMax} can be");
         }
 
         DurableShadow disk = checker.DiskOf((int)peer.Id.Value - 1);
         if (disk.HardState.Term > raft.Term || IsHeld(disk, raft, peer.Match)) return;
         if (!WasHeld(disk, raft, peer.Match))
-            throw new ViolationException($"ACC {node.Id} leads term {raft.Term} and takes {peer.Id} to have {peer.Match} entries of its log; it has not");
+            throw new ViolationException($"ACC {node.Id} leads term {raft.Term} and wrongly assumes that {peer.Id} has {peer.Match} entries of its log");
     }
 
     /// <summary>Returns true if the disk once held the entry at <paramref name="index"/>, but has since lost it.</summary>

@@ -227,7 +227,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         foreach (LogPosition entry in _givenUp.Where(entry => entry.Index >= from && disk.Holds(entry) && !disk.HasRegained(entry)).Order())
         {
             if (!Has(log, entry) && CountBranchesSince(entry) <= LossesRemembered)
-                throw new ViolationException($"REC {node.Id} replaces {entry}, which was committed, and given up while it was away");
+                throw new ViolationException($"REC {node.Id} replaces {entry}, which was committed and then discarded while the node was unavailable");
         }
     }
 
@@ -278,7 +278,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     {
         if (change.To != Role.Leader) return;
         if (!_leaders.TryAdd(change.Term, node.Id))
-            throw new ViolationException($"ES term {change.Term} begins to be led twice: by {_leaders[change.Term]} and by {node.Id}");
+            throw new ViolationException($"ES term {change.Term} has two leaders: {_leaders[change.Term]} and {node.Id}");
 
         // Delayed votes may elect a leader of a past term. Only the entries that were committed in terms before its own are required to be in its log (paper
         // §5.4.3).
@@ -396,12 +396,12 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Records a membership entry that a leader has appended. <see cref="MembershipChecker"/> checks whether the change is justified.</summary>
     private void OnMembership(Node node, in Entry entry)
     {
-        Membership next = MembershipFormat.TryRead(entry.Payload.Span) ?? throw new ViolationException($"CFG {node.Id} appends {entry}, which is no configuration");
+        Membership next = MembershipFormat.TryRead(entry.Payload.Span) ?? throw new ViolationException($"CFG {node.Id} appends {entry}, which is not a configuration");
         foreach (NodeId voter in next.Voters)
         {
             bool isNews = !node.Raft.MembershipAt(entry.Index - 1).IsVoter(voter);
             if (isNews && HasLongBeenEmpty!(voter) && HasBeenTold!(node.Id, voter))
-                throw new ViolationException($"CFG {node.Id} makes a voter of {voter}, and knows that its disk is empty");
+                throw new ViolationException($"CFG {node.Id} makes {voter} a voter, although it knows that the node's disk is empty");
         }
 
         _memberships.Add((entry.Position, next));

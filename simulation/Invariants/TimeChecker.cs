@@ -86,7 +86,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         double leadMs = entry.Stamp.Time.TotalMilliseconds - (at.TotalMilliseconds * (1 + plan.Clocks.Drift));
         double leadMsMax = isKnown ? previous.LeadMs + (isFirst ? RoundingMs : 0) : leadMs;
         if (leadMs > leadMsMax + RoundingMs && !world.HasClockFault)
-            throw new ViolationException($"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has truly elapsed since an earlier entry");
+        {
+            throw new ViolationException(
+                $"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has really elapsed since an earlier entry");
+        }
         if (isFirst) JudgeLoss(leader, entry, previousTerm);
         if (plan.Machine is { IsService: true }) _commandTimes[(entry.Index, entry.Stamp.Time)] = at;
 
@@ -105,7 +108,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         LeadershipTerm before = _reigns[previousTerm];
         TimeSpan lost = before.FirstStamp + ((heard.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
         if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && !world.HasClockFault)
-            throw new ViolationException($"TIME {leader.Id} begins term {first.Term} without {lost.TotalMilliseconds:0} ms in which term {previousTerm} had a leader");
+        {
+            throw new ViolationException(
+                $"TIME {leader.Id} begins term {first.Term} with a time that omits {lost.TotalMilliseconds:0} ms in which term {previousTerm} had a leader");
+        }
     }
 
     private void JudgeDate(SimulatedNode leader, in Entry entry, RecordedDate date, RecordedDate? before, TimeSpan at)
@@ -120,7 +126,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             if (!voters.Contains(leader.Id)) return;
             long offMs = Math.Abs(dateMs - world.WallClocks.DateMsAt(leader.Position, at));
             if (offMs > Timekeeper.DateToleranceMs + RoundingMs && !world.HasClockFault)
-                throw new ViolationException($"TIME {leader.Id} has no clock that could outvote its own, and records a date in {entry.Position} that is {offMs} ms off its own clock");
+            {
+                throw new ViolationException(
+                    $"TIME {leader.Id} has no clock that could outvote its own, but records a date in {entry.Position} that is {offMs} ms off its own clock");
+            }
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed class WitnessChecker(SafetyChecker checker)
         if (node.IsWitness) return;
         bool lacksData = batch.Fills.Exists(fill => fill.Kind == EntryKind.Omitted);
         foreach (ref readonly Entry entry in batch.Entries) lacksData |= entry.Kind == EntryKind.Omitted;
-        if (lacksData) throw new ViolationException($"WIT {node.Id} stores an entry without its data, and is no witness");
+        if (lacksData) throw new ViolationException($"WIT {node.Id} stores an entry without its data, but is not a witness");
     }
 
     public static void OnChunk(RaftNode leader, NodeId target, in SnapshotChunk chunk)
@@ -48,6 +48,9 @@ internal sealed class WitnessChecker(SafetyChecker checker)
         foreach (ref readonly Member member in leader.Membership.Members) isHeld |= !member.IsWitness && HasHeld(member.Id);
         if (!isHeld) throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before any server has it on its disk");
         if (leader is { IsLeader: true, ReliesOnWitness: false })
-            throw new ViolationException($"WIT {leader.Id} sends {last} to {target}, a witness, before it is committed, and does not say that it relies on it");
+        {
+            throw new ViolationException(
+                $"WIT {leader.Id} sends {last} to {target}, a witness, before it is committed, but does not report that it relies on the witness");
+        }
     }
 }

@@ -296,7 +296,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
         {
             Entry entry = branches.Of(PositionOf(context)).EntryAt(context.Index);
             if (branches.Of(PositionOf(context)).At(context.Index).Outcome is { Status: not ModelOutcome.Applied } outcome)
-                throw new ViolationException($"XO {entry} has reached the state machine, although its session must answer {outcome.Status}");
+                throw new ViolationException($"XO {entry} has reached the state machine, although its session must respond with {outcome.Status}");
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
                 throw new ViolationException($"OWN {entry} of {entry.Stamp} was applied with {context}");
             if (_steps[PositionOf(context)] is { Kind: StepKind.Service, IsBatch: false })

@@ -30,9 +30,10 @@ internal sealed class WarehouseModel
         var warehouse = (Warehouse)applied.State;
         int count = warehouse.DecodeReply(applied.Reply, out string? failure);
         if ((failure is null ? count.ToString(CultureInfo.InvariantCulture) : $"!{failure}") != expected)
-            throw new InvalidOperationException("the reply is decoded as another");
+            throw new InvalidOperationException("the decoded reply differs from the expected one");
         ulong digest = warehouse.ComputeDigest();
-        if (_digest is { } before && (digest == before) == (failure is null)) throw new InvalidOperationException("the digest changes with the state");
+        if (_digest is { } before && (digest == before) == (failure is null))
+            throw new InvalidOperationException("the digest must change if and only if the state changes");
         _digest = digest;
         Warehouse.Stock stock = warehouse.State;
         bool isSame = _counts.Index().All(item => stock.Counts.GetValueOrDefault(item.Index) == item.Item);
@@ -46,7 +47,7 @@ internal sealed class WarehouseModel
 
     private string Apply(byte[] command, long index)
     {
-        if (!IsWhole(command)) throw new InvalidOperationException("a leader accepts only whole commands");
+        if (!IsWhole(command)) throw new InvalidOperationException("a leader must accept only complete commands");
         using JsonDocument movement = JsonDocument.Parse(command.AsMemory(..^sizeof(uint)));
         int item = movement.RootElement.GetProperty("Item").GetInt32();
         int count = _counts[item] + movement.RootElement.GetProperty("Change").GetInt32();

@@ -72,7 +72,10 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (!Replica.IsRunning || isFromReceipt) return;
         Applied?.Invoke(step);
         if (_machine is Warehouse && (_failure.Index == context.Index) != Warehouse.IsFailure(kept.WrittenMemory))
-            throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
+        {
+            throw new ViolationException(
+                $"OWN the reply of {_node} to entry {context.Index} and the report to its observer disagree on whether the command failed");
+        }
     }
 
     /// <summary>Applies an admin request to raise the version.</summary>
@@ -103,13 +106,14 @@ internal sealed class WatchedReplica : IStateMachineObserver
 
     public void OnSnapshotRestored()
     {
-        if (Replica.IsRunning && _restores != 1) throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
+        if (Replica.IsRunning && _restores != 1)
+            throw new ViolationException($"OWN {_node} does not notify its observer exactly once that its state is replaced");
     }
 
     public void OnEvent(StateMachineEvent emitted)
     {
         if (emitted.Index > _published || emitted.Index < _lastEvent)
-            throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
+            throw new ViolationException($"OWN {_node} delivers an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
         _lastEvent = emitted.Index;
         _events?.OnDelivered(emitted);
         if (!_hasChanged) return;

@@ -67,14 +67,15 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
         if (Harm.HasFlag(PastDamage.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
-            throw Wrong("believes the end of its log, and has lost the word on how far that went (D10)");
-        if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log, and cannot know whose it is");
+            throw Wrong("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
+        if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log whose owner it cannot know");
 
         // A snapshot that the log contradicts was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;
         bool isContradicted = before.Log.Exists(place => place.HoldsEntry && place.Position != readable
             && (place.Position.Index == readable.Index || (place.Position.Index < readable.Index && place.Position.Term > readable.Term)));
-        if (found.Snapshot.Last.Index < readable.Index && !isContradicted) throw Wrong($"starts from {found.Snapshot}, and has one up to {readable}");
+        if (found.Snapshot.Last.Index < readable.Index && !isContradicted)
+            throw Wrong($"starts from {found.Snapshot}, although it has a snapshot up to {readable}");
 
         HashSet<LogPosition> given = [.. (found.Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Position)];
         bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
@@ -84,17 +85,17 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
             bool isAskedBack = before.EndsInDoubt && found.Storage.Recovery == RecoveryReason.Damaged
                 && before.Log.Exists(place => place.Position == entry && before.IsInDoubt(place));
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
-                throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
+                throw Wrong($"does not recover entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
         // Also check the opposite direction, so that a bug in the oracle's own parser is noticed. A write that is torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
         if (isAsWritten && !hasRecord && !(past != PastDamage.None && before.HasRecordOf(found.Log.Last)))
-            throw Wrong($"gives back entry {found.Log.Last}, of which there is no record");
+            throw Wrong($"recovers entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskRegion> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
-        if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, and has neither repaired nor marked {left}");
+        if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, but has neither repaired nor marked {left}");
         new StartupReportChecker(node, before, Harm, past).OnStarted(found, after);
     }
 
@@ -120,5 +121,5 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
         return Readable(owed).Count(entry => entry.Index > from && entry.Index <= to) == to - from;
     }
 
-    private ViolationException Wrong(string what) => new($"ROT {node} {what}. Damaged: {before}");
+    private ViolationException Wrong(string what) => new($"ROT {node} {what}. Corrupted: {before}");
 }

@@ -27,7 +27,7 @@ internal sealed class OperationTrack
 
     public int End(int row, OperationStep step, string outcome)
     {
-        if (!_open.Remove(step.Client, out int operation)) throw new InvalidOperationException($"client {step.Client} ends what it has not begun");
+        if (!_open.Remove(step.Client, out int operation)) throw new InvalidOperationException($"client {step.Client} ends an operation that it has not begun");
         _operations[operation].EndRow = row;
         _operations[operation].Outcome = outcome;
         return operation;
@@ -43,7 +43,7 @@ internal sealed class OperationTrack
             int from = next.GetValueOrDefault(happened.Process);
             if (happened.Type == HistoryEventType.Invoke)
                 from = _operations.FindIndex(from, operation => operation.IsInHistory && operation.Step.Client == happened.Process);
-            if (from < 0) throw new InvalidOperationException($"the history knows an operation of client {happened.Process} that was never begun");
+            if (from < 0) throw new InvalidOperationException($"the history contains an operation of client {happened.Process} that was never begun");
             _operations[from].Add(happened);
             next[happened.Process] = happened.Type == HistoryEventType.Invoke ? from : from + 1;
         }

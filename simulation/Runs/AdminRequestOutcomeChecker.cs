@@ -33,7 +33,7 @@ internal static class AdminRequestOutcomeChecker
     public static string FindUndone(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + patience, isSo);
-        string Undone(string what) => $"LIVE {what}, at peace: {Phases.Describe(world)}";
+        string Undone(string what) => $"LIVE {what}, without faults: {Phases.Describe(world)}";
         bool IsDone(SimulatedNode at, MemberOrder order)
         {
             PendingOrder pending = at.SubmitOrder(order, patience);
@@ -48,7 +48,7 @@ internal static class AdminRequestOutcomeChecker
 
         // A witness stores no users, so it accepts no admin requests while authentication is on.
         SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
-        if (AdminResponseChecker.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
+        if (AdminResponseChecker.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, without faults: {Phases.Describe(world)}";
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
         if (!world.Members.IsVoter(follower.Id)) return Undone($"{follower.Id} has lost its vote with its old address");

@@ -34,7 +34,7 @@ internal static class AdminResponseChecker
 
             // Slow disks or links can end a term even without faults. The responses then come from a different leader.
             if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{order} has ended term {term}";
-            if (pending.Result?.Answer.Status != expected) return $"{order} is answered {pending.Result?.Answer.Status} and not {expected}";
+            if (pending.Result?.Answer.Status != expected) return $"{order} gets the response {pending.Result?.Answer.Status} instead of {expected}";
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
         }
 
@@ -50,9 +50,9 @@ internal static class AdminResponseChecker
 
         // The node's own join request may occupy one slot.
         if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
-            return $"{node.Id} does not carry {OrdersMax} orders and no more";
+            return $"{node.Id} does not accept up to {OrdersMax} admin requests and reject further ones";
         bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));
-        return isOver ? null : $"{node.Id} does not end {OrdersMax} orders";
+        return isOver ? null : $"{node.Id} does not complete {OrdersMax} admin requests";
     }
 
     private static IEnumerable<(MemberOrder, OrderStatus)> Orders(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)

@@ -49,7 +49,7 @@ public static class BitFlipRun
             world.RunUntil(plan.SafetyPhase + TimeSpan.FromMilliseconds(200));
             Ending ending = Phases.Finish(world, plan);
             if (ending.Verdict != RunVerdict.Passed || node.IsBroken || node.FindDamage() is not { Length: > 0 } left) return ending;
-            return Ending.StuckIf($"ROT {node.Id} has started again since a bit of {file} has turned over, and there is still: {left}");
+            return Ending.StuckIf($"ROT {node.Id} has restarted since a bit of {file} was flipped, but corruption remains: {left}");
         }
 
         void Crash(SimulatedNode node, ref DeterministicRandom random)

@@ -83,14 +83,15 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         (long bytes, int snapshots) = (follower.BulkBytesReceived, follower.SnapshotsReceived);
         world.Network.Heal(cut);
         if (Rest() is { } restless) return restless;
-        if (world.HighestTerm() != term || !leader.IsLeader) return $"{leader.Id} was heard by a quorum, and has lost term {term} because {follower.Id} was cut off";
+        if (world.HighestTerm() != term || !leader.IsLeader)
+            return $"{leader.Id} could reach a quorum, but has lost term {term} because {follower.Id} was cut off";
         (bytes, snapshots) = (follower.BulkBytesReceived - bytes, follower.SnapshotsReceived - snapshots);
         long snapshot = leader.Node!.Raft.Snapshot.Bytes;
         long needed = (MissedEntries * FrameBytesMax) + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
 
         // A frame that overtakes another is rejected and resent, which never happens on a production connection.
         bool isDear = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
-        return isDear ? $"{follower.Id} has lacked {MissedEntries} entries, and got {snapshots} snapshots and {bytes} bytes" : null;
+        return isDear ? $"{follower.Id} lacked {MissedEntries} entries, but was sent {snapshots} snapshots and {bytes} bytes" : null;
     }
 
     /// <summary>
@@ -133,7 +134,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         long term = world.HighestTerm();
         long committed = world.Checker.CommittedCount;
         int cut = world.Network.Cut(Shapes.Isolate(world.Nodes.Length, leader.Position));
-        if (!IsWithin(Timeout * 3, () => !leader.IsLeader)) return $"{leader.Id} is cut off, and goes on leading";
+        if (!IsWithin(Timeout * 3, () => !leader.IsLeader)) return $"{leader.Id} is cut off, but continues to lead";
         if (!IsWithin(Timeout * TermsMax * 2, () => world.Checker.CommittedCount > committed) || world.HighestTerm() > term + TermsMax)
             return $"the loss of {leader.Id} in term {term} takes more than {TermsMax} elections";
         world.RunUntil(world.Queue.Now + Timeout);
@@ -142,7 +143,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         return Rest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
     }
 
-    private string? Rest() => IsWithin(patience, () => Phases.AtRest(world)) ? null : "one fault or request leaves the cluster without rest";
+    private string? Rest() => IsWithin(patience, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
 
     private bool IsWithin(TimeSpan time, Func<bool> isSo) => world.RunUntil(world.Queue.Now + time, isSo);
 }

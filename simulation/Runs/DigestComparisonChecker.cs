@@ -19,7 +19,7 @@ internal static class DigestComparisonChecker
     {
         if (IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
         if (FirstUncompared(world) is not { } node) return "DIG no node leads for long enough to compare digests";
-        return $"DIG {node.Id} has applied {node.AppliedIndex} entries, and at peace no majority has confirmed more of them than {node.ConfirmedDigestIndex}";
+        return $"DIG {node.Id} has applied {node.AppliedIndex} entries, but even without faults a majority has confirmed only {node.ConfirmedDigestIndex} of them";
     }
 
     private static bool IsCompared(SimulatedWorld world) => world.LeaderOr(-1) >= 0 && FirstUncompared(world) is null;

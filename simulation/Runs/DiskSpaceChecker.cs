@@ -93,7 +93,7 @@ internal static class DiskSpaceChecker
             if (peer.Match < raft.Log.LastIndex || world.Nodes[(int)peer.Id.Value - 1].MayMeetDamage) return null;
         }
 
-        return $"keeps {scratch}, and no peer lacks anything";
+        return $"keeps {scratch}, although no peer lacks anything";
     }
 
     private static string? FindDeadBytes(SimulatedNode node, RaftNode raft, long deadBytesMin)

@@ -17,7 +17,7 @@ internal static class EmptyMemberOutcomeChecker
         if (!plan.ReplacesEmpty) return "";
         bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership)
             && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
-        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an empty member is not replaced by itself: {Phases.Describe(world)}";
+        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an empty member is not replaced automatically: {Phases.Describe(world)}";
     }
 
     private static bool IsOwed(SimulatedWorld world, SimulatedNode node)

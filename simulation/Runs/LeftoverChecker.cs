@@ -90,13 +90,14 @@ internal static class LeftoverChecker
         if (!policy.IsEnabled) return "";
         RaftNode raft = node.Raft;
         long since = node.AppliedIndex - raft.Snapshot.Last.Index;
-        if (since >= policy.EntriesMax && OutweighsSnapshot(node)) return $"has applied {since} entries since its last snapshot; {policy.EntriesMax} call for one";
+        if (since >= policy.EntriesMax && OutweighsSnapshot(node))
+            return $"has applied {since} entries since its last snapshot; a snapshot is due after {policy.EntriesMax}";
         long kept = raft.Snapshot.Last.Index - raft.Log.Base.Index;
         bool isSending = false;
         foreach (PeerProgress peer in raft.Peers) isSending |= peer.Transfer is not null;
 
         // A node keeps the last entry that the archive has.
-        return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; {policy.RetainedEntries} are wanted" : "";
+        return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; it should keep {policy.RetainedEntries}" : "";
     }
 
     /// <summary>
@@ -132,8 +133,8 @@ internal static class LeftoverChecker
             if (name.EndsWith(".part", StringComparison.Ordinal)) parts++;
         }
 
-        if (whole > wanted && !world.Excuses.ExcusesSnapshots(node, whole - wanted)) return $"keeps {whole} snapshots; {wanted} are wanted";
-        return parts > 1 ? $"keeps parts of {parts} snapshots; there is one at a time" : "";
+        if (whole > wanted && !world.Excuses.ExcusesSnapshots(node, whole - wanted)) return $"keeps {whole} snapshots; it should keep {wanted}";
+        return parts > 1 ? $"keeps parts of {parts} snapshots; only one at a time is allowed" : "";
     }
 
     /// <summary>

@@ -24,7 +24,8 @@ internal static class MembershipChangeChecker
         TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 20;
         foreach (MembershipTarget target in (MembershipTarget[])[other, own])
         {
-            if (!IsMade(world, member, target, patience)) return $"LIVE {member.Id} is to become a {target}, and is not, at peace: {Phases.Describe(world)}";
+            if (!IsMade(world, member, target, patience))
+                return $"LIVE {member.Id} should become a {target}, but does not, even without faults: {Phases.Describe(world)}";
         }
 
         return "";
@@ -44,7 +45,7 @@ internal static class MembershipChangeChecker
         FeatureLevel before = world.Members.Level;
         if (!world.TakesPart(leader) || !leader.Upgrade()) return "";
         bool IsOver() => !leader.IsLeader || world.Checker.CommittedMembership?.Level > before;
-        return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, at peace: {Phases.Describe(world)}";
+        return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, even without faults: {Phases.Describe(world)}";
     }
 
     /// <summary>Returns a running node whose vote the others do not need for a quorum, or null if there is none.</summary>

@@ -53,7 +53,7 @@ internal static class Phases
     public static string DescribeLoss(SimulatedWorld world)
     {
         int lost = world.Branches.All.SelectMany(branch => branch.Positions).Distinct().Count(position => !world.States.Contains(position));
-        return $"an accepted loss has cost {lost} committed entries, and the cluster has gone on without them";
+        return $"an accepted loss has cost {lost} committed entries, and the cluster has continued without them";
     }
 
     /// <summary>Runs the phases in which a quorum is healthy. Returns a description of what the cluster failed to do, or an empty string.</summary>
@@ -111,7 +111,7 @@ internal static class Phases
         string busy = world.Passes.FindBusy(peace);
         bool isPeace = world.HighestTerm() <= term + (mayHandOver ? 1 : 0) || world.Excuses.ExcusesElections(world.HighestTerm() - term);
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
-            return $"LIVE no peace: term {term} has become {world.HighestTerm()} although nothing goes wrong in a quorum: {Describe(world)}";
+            return $"LIVE unstable leadership: term {term} has become {world.HighestTerm()} although a quorum has no faults: {Describe(world)}";
 
         if (busy.Length > 0) return busy;
         string withoutLease = leases.FindLack();
@@ -177,7 +177,7 @@ internal static class Phases
             if (target is null) return "";
             leader.TransferLeadership(target.Id);
             if (world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 2), () => target.IsLeader)) return ReadOnly(world, bound);
-            failed = $"LIVE {target.Id} was to lead and does not: {Describe(world)}";
+            failed = $"LIVE {target.Id} was chosen to lead, but does not: {Describe(world)}";
         }
 
         return failed;
@@ -209,7 +209,7 @@ internal static class Phases
     private static string ReadOnly(SimulatedWorld world, TimeSpan bound)
     {
         foreach (SimulatedClient client in world.Clients) client.SetGoal(1, readsOnly: true);
-        return world.RunUntil(world.Queue.Now + bound, () => AllDone(world)) ? "" : $"LIVE there are no writes, and reads are not answered: {Describe(world)}";
+        return world.RunUntil(world.Queue.Now + bound, () => AllDone(world)) ? "" : $"LIVE there are no writes, and reads get no response: {Describe(world)}";
     }
 
     /// <summary>
@@ -336,7 +336,7 @@ internal static class Phases
             if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
             parts[^1] += MachineOperator.Describe(node);
             if (node.IsWitness) parts[^1] += " witness";
-            if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" short of room (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
+            if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" low on disk space (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);
             if (node.Aftermath != Aftermath.Whole) parts[^1] += $" (left {node.Aftermath})";
         }

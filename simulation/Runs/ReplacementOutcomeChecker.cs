@@ -46,11 +46,11 @@ internal static class ReplacementOutcomeChecker
             // then that there is nothing to replace.
             bool isThere = hasVote || (world.Members.IsVoter(node.Id) && world.TakesPart(node));
             bool isRight = outcome.Stage == ReplacementStage.Done || (isThere && outcome.Reason is ReplacementReason.NotReplaced or ReplacementReason.IsLeader);
-            if (!isRight) return $"LIVE {node.Id} is to be replaced, and is not, at peace ({outcome}): {Phases.Describe(world)}";
+            if (!isRight) return $"LIVE {node.Id} should be replaced, but is not, even without faults ({outcome}): {Phases.Describe(world)}";
 
             // Compare only this member, because the leader may record another node's new incarnation in the meantime.
             if (hasVote && world.Members.Find(node.Id) != before.Find(node.Id))
-                return $"LIVE {node.Id} has nothing to be replaced, and the members were {before}: {Phases.Describe(world)}";
+                return $"LIVE {node.Id} needs no replacement, but its membership has changed from {before}: {Phases.Describe(world)}";
             if (!hasVote && FindSilence(world, node, patience) is { Length: > 0 } silence) return silence;
         }
 
@@ -96,7 +96,7 @@ internal static class ReplacementOutcomeChecker
         long before = world.Checker.CommittedCount;
         world.Nodes[leader].Propose(1);
         bool isCommitted = world.RunUntil(world.Queue.Now + patience, () => world.Checker.CommittedCount > before);
-        string found = isCommitted ? "" : $"LIVE {node.Id} has been replaced, and nothing is committed with its vote: {Phases.Describe(world)}";
+        string found = isCommitted ? "" : $"LIVE {node.Id} has been replaced, but nothing is committed with its vote: {Phases.Describe(world)}";
         world.Network.Heal(cut);
         return found;
     }

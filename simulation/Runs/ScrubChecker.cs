@@ -24,7 +24,7 @@ internal static class ScrubChecker
         if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(rotten, node => node.HasScrubbed)))
         {
             IEnumerable<string> late = rotten.Where(node => !node.HasScrubbed).Select(node => $"{node.Id}");
-            return $"LIVE the scrub of {string.Join(", ", late)} has not been over everything within {bound.TotalSeconds:F3} s: {Phases.Describe(world)}";
+            return $"LIVE the scrub of {string.Join(", ", late)} has not covered all data within {bound.TotalSeconds:F3} s: {Phases.Describe(world)}";
         }
 
         // A snapshot that replaces the corrupted data may still be in transit.
@@ -37,11 +37,11 @@ internal static class ScrubChecker
 
             // A startup may repair a bit in a dropped segment before it removes the file.
             if (left.Length > 0 && !(finding == DiskFinding.Whole && truth.Dropped.Any(place => place.WrongBits > 0)))
-                return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
+                return $"SCRUB {node.Id} has reread all its data on disk, but corruption remains: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
-                return $"SCRUB {node.Id} has read again all that it has on disk, and has missed {missed}";
+                return $"SCRUB {node.Id} has reread all its data on disk, but has missed {missed}";
             if (node.Pages?.FindCorruptedPage() is { Length: > 0 } page && (!node.HasLostValue || CanBeMended(node)))
-                return $"SCRUB {node.Id} has read again all that it has on disk, and still uses the damaged {page}";
+                return $"SCRUB {node.Id} has reread all its data on disk, but still uses the corrupted {page}";
         }
 
         return "";

@@ -53,7 +53,7 @@ internal sealed class TraceWriter(TextWriter output) : IWorldWatcher
         if (ShowsClients) Write(now, $"ends {StepWriter.Write(operation)}: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
     }
 
-    public void OnSettled(TimeSpan now) => Write(now, "what is broken heals");
+    public void OnSettled(TimeSpan now) => Write(now, "the faults end");
 
     private void Write(TimeSpan now, string what) => output.WriteLine($"{Times.Write(now),12} {what}");
 

@@ -141,11 +141,12 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
 
     void IClientPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
-        if (!_asked.Remove(operation, out Asked? asked)) throw new ViolationException($"ANS a native client was told twice what came of its operation {operation}");
+        if (!_asked.Remove(operation, out Asked? asked))
+            throw new ViolationException($"ANS a native client received the outcome of its operation {operation} twice");
         if (outcome == OperationOutcome.Unknown && asked.Open == 0)
         {
             throw new ViolationException(
-                $"ANS client {asked.Client.Index} was told that {asked.Operation.Function} {asked.Operation.Key} is unknown, and none of its attempts can have been applied");
+                $"ANS client {asked.Client.Index} received an unknown outcome for {asked.Operation.Function} {asked.Operation.Key}, but none of its attempts can have been applied");
         }
 
         asked.Client.OnNativeWrite(asked.Operation, outcome, reply);
@@ -225,7 +226,10 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         foreach (Asked asked in _asked.Values)
         {
             if (Now > asked.Operation.GiveUpAt)
-                throw new ViolationException($"ANS client {asked.Client.Index} has not been told what came of {asked.Operation.Function} {asked.Operation.Key}");
+            {
+                throw new ViolationException(
+                    $"ANS client {asked.Client.Index} has not received the outcome of {asked.Operation.Function} {asked.Operation.Key}");
+            }
         }
     }
 

@@ -57,10 +57,13 @@ internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, in
     {
         if (answer.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;
         if (!WorkloadCommand.TryReadReply(answer.Reply, out KeyValueReply reply, out _))
-            throw new ViolationException($"ANS client {client} got a reply that cannot be read for a number used again");
-        CommittedStates branch = world.Commands.OnApplied($"client {client}, using number {envelope.Sequence} again,", envelope.Command.ToArray(), reply.Revision);
+            throw new ViolationException($"ANS client {client} got a reply that cannot be read for a reused sequence number");
+        CommittedStates branch = world.Commands.OnApplied($"client {client}, reusing sequence number {envelope.Sequence},", envelope.Command.ToArray(), reply.Revision);
         if (branch.Contains(again.FirstEntry) && !answer.Reply.AsSpan().SequenceEqual(again.FirstReply))
-            throw new ViolationException($"XO client {client} used number {envelope.Sequence} again for the same command, and got another answer than before");
+        {
+            throw new ViolationException(
+                $"XO client {client} reused sequence number {envelope.Sequence} for the same command, but got a different response than before");
+        }
     }
 
     private static byte[] Write(in KeyValueCommand command)

@@ -168,7 +168,7 @@ internal sealed class SimulatedClient : ISessionPort
         ClientOperation? cancelled = _cancels == _current && now >= _cancels?.GiveUpAt ? _cancels : null;
         if (cancelled is not null) _session.Cancel(cancelled.Number);
         _session.Tick(now);
-        if (cancelled is not null && cancelled == _current) throw new ViolationException($"ANS client {Index} has cancelled a write, and is told nothing");
+        if (cancelled is not null && cancelled == _current) throw new ViolationException($"ANS client {Index} has canceled a write, but receives no outcome");
         if (_current is { } operation && !operation.IsNative && now >= operation.GiveUpAt) GiveUp(operation);
         if (_current is { Tries: not null } asked && now >= asked.RetryAt) SendOperation(asked);
         if (_current is { IsRead: true, IsNative: false } read && now >= read.RetryAt)
@@ -232,7 +232,8 @@ internal sealed class SimulatedClient : ISessionPort
 
     private void Expect(ClientOperation operation)
     {
-        if (_current != operation) throw new ViolationException($"ANS client {Index} was told what came of {operation.Function} {operation.Key}, and waits for something else");
+        if (_current != operation)
+            throw new ViolationException($"ANS client {Index} received the outcome of {operation.Function} {operation.Key}, but is not waiting for that operation");
     }
 
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
@@ -411,7 +412,7 @@ internal sealed class SimulatedClient : ISessionPort
 
         if (RejectionCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _book.RejectedByQuota(operation, ofQuota);
         if (RejectionCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
-            throw new ViolationException($"ANS client {Index} was refused for want of room, and not told the cause");
+            throw new ViolationException($"ANS client {Index} was rejected with StorageFull, but without a cause");
         switch (outcome)
         {
             case OperationOutcome.Applied:
@@ -432,7 +433,7 @@ internal sealed class SimulatedClient : ISessionPort
                 break;
             case OperationOutcome.Malformed:
             default:
-                throw new ViolationException($"ANS client {Index} was told {outcome} ({RejectionCodec.Read(outcome, reply)?.Cause}) for a well-formed command");
+                throw new ViolationException($"ANS client {Index} received {outcome} ({RejectionCodec.Read(outcome, reply)?.Cause}) for a well-formed command");
         }
     }
 

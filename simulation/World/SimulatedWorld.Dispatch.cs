@@ -62,7 +62,7 @@ internal sealed partial class SimulatedWorld
         }
         catch (StorageDamagedException damage)
         {
-            if (!node.MayMeetDamage) throw new ViolationException($"PAGE {node.Id} ends for damage where there is none: {damage.Message}");
+            if (!node.MayMeetDamage) throw new ViolationException($"PAGE {node.Id} exits because of corruption where there is none: {damage.Message}");
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin);
         }
         catch (StateDivergedException diverged)

@@ -36,7 +36,7 @@ internal sealed partial class SimulatedWorld
     public void OnRejected(SimulatedNode hearer, RefusedWord refused)
     {
         bool isRight = _liars.Contains(refused.From) || !hearer.HasOwnDirectory;
-        if (!isRight) throw new ViolationException($"WORD {hearer.Id} refuses what a correct node has said: {refused}");
+        if (!isRight) throw new ViolationException($"WORD {hearer.Id} rejects a message from a correct node: {refused}");
         hearer.Rejected++;
     }
 

@@ -36,7 +36,7 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Node is not { Raft.IsAbandoned: true }) continue;
-            if (!HasAcceptedLoss) throw new ViolationException($"REC {node.Id} is abandoned, and no operator has accepted a loss");
+            if (!HasAcceptedLoss) throw new ViolationException($"REC {node.Id} is abandoned, but no operator has accepted a loss");
             Empty(node);
         }
     }

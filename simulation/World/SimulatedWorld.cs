@@ -310,19 +310,23 @@ internal sealed partial class SimulatedWorld
     {
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.IsStopping && node.Aftermath == Aftermath.Whole) throw new ViolationException($"STOP {node.Id} was to stop, and does not come to an end");
+            if (node.IsStopping && node.Aftermath == Aftermath.Whole)
+                throw new ViolationException($"STOP {node.Id} was asked to stop, but does not finish stopping");
 
             // Only members are checked. A node whose data directory is not recognized learns of no commits, so it has nothing to snapshot, and waits to be
             // replaced.
             if (node.Node is { IsStorageFull: true } && TakesPart(node))
-                throw new ViolationException($"ROOM {node.Id} has no room for its log, and has not made any: {node.Disk.UsedBytes} bytes are used");
+                throw new ViolationException($"ROOM {node.Id} has no space for its log, and has not freed any: {node.Disk.UsedBytes} bytes are used");
         }
 
         foreach ((long number, (int position, int life, _)) in _unanswered.OrderBy(asked => asked.Key))
         {
             SimulatedNode node = _nodes[position];
             if (node.Aftermath == Aftermath.Whole && node.Life == life)
-                throw new ViolationException($"ANS {node.Id} has never answered request {number} of client {_requests[number].Client}: {_requests[number].Kind}");
+            {
+                throw new ViolationException(
+                    $"ANS {node.Id} has never responded to request {number} of client {_requests[number].Client}: {_requests[number].Kind}");
+            }
         }
     }
 
@@ -350,7 +354,7 @@ internal sealed partial class SimulatedWorld
         Commands.Rejections.OnAnswered(number, answer.Status);
 
         // A request may get only one response. This detects a node that responds twice.
-        if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} was answered twice");
+        if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} got two responses");
         if (request.Wire > 0)
         {
             if (Wires.ArrivalOfAnswer(request.Wire) is { } arrival) Queue.At(arrival, new SimulationEvent(EventKind.AnswerArrives, Number: number));
@@ -376,7 +380,7 @@ internal sealed partial class SimulatedWorld
         node.Truth.Home.Checker.OnRoleChange(node.Node!, change);
         if (change.To != Role.Leader) return;
         node.ElectedAt = Queue.Now;
-        if (node.LacksData) throw new ViolationException($"WIT {node.Id} leads term {change.Term}, and is a witness");
+        if (node.LacksData) throw new ViolationException($"WIT {node.Id} leads term {change.Term}, but is a witness");
         node.Truth.Home.Promises.OnElected(node.Node!, change.Term);
         if (_plan.Clocks.IsBounded) CheckLeases(node, change.Term);
         OnMoment(node, Moment.Elected);
@@ -404,7 +408,8 @@ internal sealed partial class SimulatedWorld
         // Scrubbing a long log one record at a time takes arbitrarily many steps, so they do not count toward the limit as long as time advances.
         if (happened.Kind is EventKind.LogScrub or EventKind.SnapshotScrub && Queue.Now > _lastEventAt) _pacedEvents++;
         _lastEventAt = Queue.Now;
-        if (++_events - _pacedEvents > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");
+        if (++_events - _pacedEvents > EventsMax)
+            throw new ViolationException($"LIVE {EventsMax} events have occurred, and the run has not ended: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
         Floods.Look();

@@ -88,7 +88,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (_ever.Find(stretch => !world.Branches.Contains(stretch.Last.Position)) is { FirstIndex: > 0 } wrong)
             throw new ViolationException($"ARC the archive has {wrong.Last.Position}, which is not committed");
         if (LastIndexOn(world.States, _present) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
-            throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, and has been deleted");
+            throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, but it has been deleted");
         foreach (RestorableRange stretch in before) JudgeDeletion(stretch);
     }
 
@@ -123,7 +123,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             && raft.Log.Base.Index < Math.Min(raft.Snapshot.Last.Index, running.AppliedIndex);
         seen.ExcessPasses = isExcess ? seen.ExcessPasses + 1 : 0;
         if (seen.ExcessPasses > ExcessPassesMax)
-            throw new ViolationException($"ARC the log of {node.Id} has {raft.Log.Bytes} bytes, which is beyond its bound, and keeps entries that are in {raft.Snapshot}");
+        {
+            throw new ViolationException(
+                $"ARC the log of {node.Id} has {raft.Log.Bytes} bytes, which exceeds its bound, and still keeps entries that are in {raft.Snapshot}");
+        }
 
         (long, long) claim = (running.Archive!.RestorableIndex, running.AppliedIndex);
         while (seen.AppliedAt.Count < running.AppliedIndex) seen.AppliedAt.Add(node.Now);
@@ -156,7 +159,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             bool isNewHistory = stretch.History != reached && (stretch.History.Root, stretch.History.Branch) == (reached.Root, reached.Branch);
             bool hasOpeningGap = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.History == stretch.History);
             if (isHole && gaps.Length == 0 && (hasLaterRun || (isNewHistory && !hasOpeningGap)))
-                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap says so");
+                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap records that");
             if (isHole) world.Contents.Add(Quantity.ArchiveGaps);
             if (stretch.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, stretch.History);
         }
@@ -188,7 +191,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         TimeSpan stamp = (next.FirstIndex > 0 ? world.Branches.Of(next.Last.Position).EntryAt(next.FirstIndex) : world.Branches.Of(before.Last.Position).EntryAt(lost)).Stamp.Time;
         TimeSpan age = (world.Queue.Now * (1 + plan.Clocks.Drift)) - stamp, period = plan.Node.Archive.Period;
         if (period == TimeSpan.Zero || (age < period && !world.HasClockFault))
-            throw new ViolationException($"ARC revision {lost} has been deleted at the age of {age.TotalSeconds:F3} s; the period is {period.TotalSeconds:F3} s");
+        {
+            throw new ViolationException(
+                $"ARC revision {lost} has been deleted at the age of {age.TotalSeconds:F3} s; the retention period is {period.TotalSeconds:F3} s");
+        }
     }
 
     /// <summary>
@@ -200,7 +206,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     {
         (long claimed, long applied, CommittedStates branch) = (keeper.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
         if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))
-            throw new ViolationException($"ARC {node.Id} says that revision {claimed} can be restored, which the archive has never been able to");
+            throw new ViolationException($"ARC {node.Id} reports that revision {claimed} can be restored, but the archive has never been able to restore it");
         long oldest = LastIndexOn(branch, _ever) + 1;
 
         // Entries that only record elapsed time do not count as writes.
@@ -211,7 +217,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         // Allow some slack: the timestamps come from other clocks, and a node computes the age only during its passes, which heartbeats pace.
         if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
-            throw new ViolationException($"ARC {node.Id} gives the age {keeper.Age.TotalSeconds:F3} s, and revision {oldest} has waited for {least.TotalSeconds:F3} s at least");
+        {
+            throw new ViolationException(
+                $"ARC {node.Id} reports the age {keeper.Age.TotalSeconds:F3} s, but revision {oldest} has waited for at least {least.TotalSeconds:F3} s");
+        }
     }
 
     private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.Life == node.Life ? seen : _seen[node.Position] = new Seen(node.Life);

@@ -65,7 +65,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (listed.Spans.Count == 0) return;
         ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
         JudgeRestore(listed, chosen);
-        Within($"the span from {chosen.First.Position} with damaged files", () => JudgeDamage(chosen));
+        Within($"the span from {chosen.First.Position} with corrupted files", () => JudgeDamage(chosen));
     }
 
     private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
@@ -133,13 +133,14 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (world.Nodes[leader].Node!.DoubtIndex > 0) return null;
         long last = archive.Checker.LastRestorableIndex();
         if (last < world.States.LastIndex) return $"the archive ends at revision {last} of {world.States.LastIndex}";
-        if (world.Nodes[leader].Node!.Archive!.Writer.Progress.Tip?.Point.Index < last) return $"the runs do not reach the backup of revision {last}";
+        if (world.Nodes[leader].Node!.Archive!.Writer.Progress.Tip?.Point.Index < last)
+            return $"the archived log files do not reach the backup of revision {last}";
         if (world.Nodes[leader].Node!.Archive!.Writer.IsFullDue) return "a full backup is due";
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } keeper) continue;
             if (archive.HasJobOf(node) || keeper.Age > TimeSpan.Zero || keeper.RestorableIndex < last)
-                return $"the archive has all {last} revisions, and {node.Id} gives revision {keeper.RestorableIndex} and the age {keeper.Age.TotalSeconds:F3} s";
+                return $"the archive has all {last} revisions, but {node.Id} reports revision {keeper.RestorableIndex} and the age {keeper.Age.TotalSeconds:F3} s";
         }
 
         return null;
@@ -158,7 +159,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         bool mayAsk = world.WallClocks.WrongCount > 0 || world.HasClockFault || LineageOverlap.In(catalog) is not null;
         FoundPoint? found = mayAsk ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
         if (found is { } point && (point.Index != world.States.LastIndex || !world.States.Contains(point.Span.Last.Position)))
-            throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");
+            throw new ViolationException($"the point found is {point}, but the cluster is at {world.States.Last}");
     }
 
     /// <summary>
@@ -198,7 +199,8 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
             for (long index = full.Last.Index, last = full == span.Fulls[0] ? span.Last.Index : index; index <= last; index++)
             {
                 replay.ApplyThrough(index);
-                if (!branch.Contains(replay.Applier.Applied)) throw new ViolationException($"{replay.Applier.Applied} is not of the same log as {span.Last.Position}");
+                if (!branch.Contains(replay.Applier.Applied))
+                    throw new ViolationException($"{replay.Applier.Applied} is not on the same log branch as {span.Last.Position}");
                 ReadConsistencyChecker.OnRestored(branch, Tool, store.Inner.View());
                 ReadConsistencyChecker.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
                 if (ReplicaIn(machine) is { IsRunning: true, Code: { } code }) world.Machine!.OnPublished(Tool, index, code.Machine);
@@ -260,7 +262,10 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
 #pragma warning restore RS0030
             long? found = TryFind(new PointFinder(archive.Files, catalog), point)?.Index;
             if (found != (meant is [var only] ? only : null))
-                throw new ViolationException($"the date {atMs} gives {(found is null ? "no revision" : $"revision {found}")}; the model has [{string.Join(", ", meant)}]");
+            {
+                throw new ViolationException(
+                    $"the date {atMs} resolves to {(found is null ? "no revision" : $"revision {found}")}; the model has [{string.Join(", ", meant)}]");
+            }
         }
     }
 

@@ -74,7 +74,7 @@ internal sealed class SimulatedArchive
     }
 
     /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>
-    public SimulatedArchiveTask Take(long number) => _tasks.Remove(number, out SimulatedArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has come back twice");
+    public SimulatedArchiveTask Take(long number) => _tasks.Remove(number, out SimulatedArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has completed twice");
 
     private static Quantity? QuantityOf(ArchiveJob job) => job switch
     {

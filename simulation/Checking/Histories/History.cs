@@ -40,7 +40,7 @@ public sealed class History
             else
             {
                 open.Remove(happened.Process, out Operation? operation);
-                (operation ?? throw new InvalidOperationException($"process {happened.Process} completes nothing"))
+                (operation ?? throw new InvalidOperationException($"process {happened.Process} has no open operation to complete"))
                     .Complete(happened, position);
             }
         }

@@ -29,13 +29,13 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
     {
         if (_asked.Exists(asked => asked.Request.Id == request.Id))
         {
-            if (request.Token != 0) throw Wrong(request, "repeats a request that has a token");
+            if (request.Token != 0) throw Wrong(request, "resends a request that has a token");
             return;
         }
 
         PendingOrder? order = _orders.Find(given => given.RequestId == request.Id);
-        if (order is null && !IsOwnJoin(request.Order)) throw Wrong(request, "asks without an order");
-        if (now >= order?.Deadline) throw Wrong(request, "asks after the deadline");
+        if (order is null && !IsOwnJoin(request.Order)) throw Wrong(request, "sends a request message without a pending admin request");
+        if (now >= order?.Deadline) throw Wrong(request, "sends a request after the deadline");
         if (order is null) _asked.RemoveAll(asked => asked.Order is null);
         _asked.Add(new Asked(order, target, request));
     }
@@ -48,9 +48,9 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
         // The node may have abandoned the request, in which case it ignores a late response.
         if (open.Order is { Result: { Answer.IsFinal: true } result } order && order.RequestId == response.Id && answer.IsFinal && result.Answer != answer)
-            throw Wrong(open.Request, $"is answered {answer.Status}, and has the result '{result}'");
+            throw Wrong(open.Request, $"receives the response {answer.Status}, but has the result '{result}'");
         if (told.Exists(happened => happened is JoinFailed) && (open.Order is not null || !answer.IsFinal || answer.Status == OrderStatus.Done))
-            throw Wrong(open.Request, $"is answered {answer.Status}, and tells that its join has failed");
+            throw Wrong(open.Request, $"receives the response {answer.Status}, and wrongly reports that its join has failed");
     }
 
     public void OnPass(TimeSpan now)
@@ -66,7 +66,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
             return;
         }
 
-        if (!result.Answer.IsFinal && now < order.Deadline) throw new ViolationException($"OPR {raft.Id} gives {order.Order} up before its deadline");
+        if (!result.Answer.IsFinal && now < order.Deadline) throw new ViolationException($"OPR {raft.Id} gives up {order.Order} before its deadline");
         if (!result.Answer.IsFinal && !order.MayHaveActed && _asked.Find(asked => asked.Order == order && asked.MayHaveActed) is { } unsure)
             throw Wrong(unsure.Request, "forgets that a leader may have acted");
         _asked.RemoveAll(asked => asked.Order == order);

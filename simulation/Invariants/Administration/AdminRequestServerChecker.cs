@@ -53,19 +53,19 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
     public void OnRequest(in OrderRequest request, List<NodeEvent> told, TimeSpan now)
     {
-        if (_response is not { } response) throw new ViolationException($"OPR {raft.Id} does not answer {request.Order}");
+        if (_response is not { } response) throw new ViolationException($"OPR {raft.Id} does not respond to {request.Order}");
         if (FindWrong(request, response, told, now) is { } wrong)
-            throw new ViolationException($"OPR {raft.Id} answers {request.Order} with {response.Answer}, {wrong}; the members were {_members}");
+            throw new ViolationException($"OPR {raft.Id} responds to {request.Order} with {response.Answer}, {wrong}; the members were {_members}");
     }
 
     private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> told, TimeSpan now)
     {
         (MemberOrder order, OrderAnswer answer) = (request.Order, response.Answer);
         bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
-        if (hasActed != (answer.Status == OrderStatus.Begun)) return hasActed ? "and has acted" : "and has not acted";
-        if (response.Id != request.Id || (response.Token == 0) != (answer.IsFinal || !raft.IsLeader)) return "under a wrong number or token";
+        if (hasActed != (answer.Status == OrderStatus.Begun)) return hasActed ? "although it has acted" : "although it has not acted";
+        if (response.Id != request.Id || (response.Token == 0) != (answer.IsFinal || !raft.IsLeader)) return "with a wrong request ID or token";
         if (!raft.IsLeader)
-            return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "and does not lead";
+            return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "although it is not the leader";
 
         // With authentication enabled, an admin request from a node that did not yet know this is rejected before it is examined.
         if (answer.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(answer.Node) is not null ? "although a member has checked it" : null;
@@ -73,18 +73,18 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
             && (answer.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
         if (!isKnown || served is null) served = new Served(raft.Term, raft.Round);
-        if (!answer.IsFinal && !_served.TryAdd(response.Token, served)) return "and gives a token twice";
+        if (!answer.IsFinal && !_served.TryAdd(response.Token, served)) return "and issues a token twice";
         (long membersIndex, served.MembersIndex) = (served.MembersIndex, raft.MembershipIndex);
-        if (!isKnown) return answer.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "for no valid token";
+        if (!isKnown) return answer.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "without a valid token";
 
-        if (told.Exists(happened => happened is OrderAnswered) != (answer.Status != served.Status)) return "and tells that twice, or not at all";
+        if (told.Exists(happened => happened is OrderAnswered) != (answer.Status != served.Status)) return "and reports that twice, or not at all";
         served.Status = answer.Status;
         if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
             return answer.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
         if (_isBusy || membersIndex != _membersIndex) return answer.Status == OrderStatus.Busy ? null : "during or after another change";
 
         // AdministratorChecker checks whether the caller is correctly rejected.
-        if (answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "for no caller" : null;
+        if (answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "although the request has no caller" : null;
         if (answer.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
         // An admin request that takes leadership away waits for the leader services.
@@ -101,10 +101,10 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
         bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
         bool isRefused = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
-        if (told.Exists(happened => happened is JoinFailed) != isRefused) return "and does not tell whether a join has failed";
+        if (told.Exists(happened => happened is JoinFailed) != isRefused) return "and does not report correctly whether a join has failed";
         if (_probe.Target != (isOfOther && answer.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
-        return IsTrue(order, answer, served, now) ? null : "which is not so";
+        return IsTrue(order, answer, served, now) ? null : "which is incorrect";
     }
 
     private bool IsTrue(MemberOrder order, OrderAnswer answer, Served served, TimeSpan now)

@@ -66,7 +66,10 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
             _ => false,
         };
         if (!isTrue || ReferenceEquals(before, after) == (status == MembershipStatus.Proposed))
-            throw new ViolationException($"MEM {raft.Id} answers {string.Join(", ", changes)} with {status}; the members were {before}, and are {after}");
+        {
+            throw new ViolationException(
+                $"MEM {raft.Id} responds to {string.Join(", ", changes)} with {status}; the members were {before}, and are now {after}");
+        }
     }
 
     /// <summary>Requests the newest feature level. <see cref="LevelChecker"/> checks whether the members support the proposed level.</summary>
@@ -100,7 +103,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
                 break;
         }
 
-        Expect("what it refuses", (raft.Log.LastIndex, raft.TransferTarget), before);
+        Expect("its state after a rejected change", (raft.Log.LastIndex, raft.TransferTarget), before);
     }
 
     private static bool IsMade(in MembershipChange change, Membership before, Membership after)
@@ -165,6 +168,6 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
     private void Expect<TAbout, T>(TAbout about, T actual, T due)
     {
         if (!EqualityComparer<T>.Default.Equals(actual, due))
-            throw new ViolationException($"MEM {raft.Id} is asked about {about}: {actual} and not {due}; the members are {raft.Membership}");
+            throw new ViolationException($"MEM {raft.Id} is asked about {about}, and returns {actual} instead of {due}; the members are {raft.Membership}");
     }
 }

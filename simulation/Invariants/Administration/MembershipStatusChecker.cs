@@ -60,9 +60,12 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
             && (heard.Kind.RequiresMemberSender() || (heard.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
         bool isReplaced = isOther && _before is { Peer: not null, WasReplaced: false };
         if (Tells(told, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
-            throw new ViolationException($"TOLD {raft.Id} does not tell once that {heard.From} answers on another directory, or counts it");
+        {
+            throw new ViolationException(
+                $"TOLD {raft.Id} does not report exactly once that {heard.From} responds from another directory, or still counts that peer");
+        }
         if (Tells(told, MembershipStage.PeerOlderImage) && !_before.IsOlder)
-            throw new ViolationException($"TOLD {raft.Id} tells that {heard.From} speaks on an older image, which is not so");
+            throw new ViolationException($"TOLD {raft.Id} wrongly reports that {heard.From} runs on a stale copy of its directory");
 
         bool isTurnedAway = isOther || (heard is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
         if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(heard))) _owed.Add(heard.From);
@@ -80,10 +83,10 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     public void OnPass(TimeSpan now)
     {
         if (_owed.FindOverdue(now, Bounds.ForTimeout(options)) is { } peer)
-            throw new ViolationException($"IDN {raft.Id} does not tell {peer} that its directory is not the member's");
-        if (raft.Membership.IsWitness(raft.Id) && !raft.IsWitness) throw new ViolationException($"WIT {raft.Id} is a witness, and does not run as one");
+            throw new ViolationException($"IDN {raft.Id} does not notify {peer} that its directory is not the member's");
+        if (raft.Membership.IsWitness(raft.Id) && !raft.IsWitness) throw new ViolationException($"WIT {raft.Id} is a witness, but does not run as one");
         if (_excludedAt <= raft.Log.Last && IsExcluded && raft.Membership.IsMember(raft.Id))
-            throw new ViolationException($"IDN {raft.Id} calls itself {raft.Standing}; its log is newer than any notice, and has it as a member");
+            throw new ViolationException($"IDN {raft.Id} considers itself {raft.Standing}, but its log is newer than any notice and lists it as a member");
     }
 
     private void OnNotice(in IdentityNotice notice)
@@ -116,7 +119,10 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
         if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))
-            throw new ViolationException($"IDN {raft.Id} hears another life of {heard.From}, and keeps match {peer.Match} or trusts answers that are under way");
+        {
+            throw new ViolationException(
+                $"IDN {raft.Id} hears from another incarnation of {heard.From}, but keeps match {peer.Match} or trusts responses that are in flight");
+        }
     }
 
     private bool IsNoMember(in ReceivedFrame heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members

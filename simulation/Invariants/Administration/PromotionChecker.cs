@@ -35,7 +35,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         if (happened is LearnerStalls stalls)
         {
             if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.GotOnAt < options.StaleLearnerTimeout / 10)
-                throw Wrong(stalls.Learner, "warns too early or twice of");
+                throw Wrong(stalls.Learner, "warns too early or twice about");
             learner.IsReported = true;
         }
 
@@ -84,14 +84,14 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
     private void Judge(in MembershipChange change, TimeSpan now)
     {
-        if (Find(change.Node) is not { Peer: var peer } learner) throw Wrong(change.Node, "changes without an order");
+        if (Find(change.Node) is not { Peer: var peer } learner) throw Wrong(change.Node, "changes, without an admin request,");
         if (change.Target == MembershipTarget.Removed)
         {
-            if (now - learner.GotOnAt < options.StaleLearnerTimeout) throw Wrong(peer.Id, "removes too early");
+            if (now - learner.GotOnAt < options.StaleLearnerTimeout) throw Wrong(peer.Id, "prematurely removes");
         }
         else if (!IsAnswering(peer, now) || peer.CountedMatch < _membersIndex || (peer.IsWitness && 2 * CountWitnesses() >= raft.Membership.Voters.Length))
         {
-            throw Wrong(peer.Id, "promotes too early");
+            throw Wrong(peer.Id, "prematurely promotes");
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
         if (hasJoined && RouteTo(order.Node)?.Addresses[0] != raft.Membership.FindOrDefault(order.Node).Address)
-            throw Wrong(order.Node, "has not tried the address that it gives to");
+            throw Wrong(order.Node, "has not tried the address that it assigns to");
     }
 
     public void NoteMembers()
@@ -81,7 +81,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         foreach (Member left in _members.Members)
         {
-            if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Wrong(left.Id, "has dropped at once the route to");
+            if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Wrong(left.Id, "has immediately dropped the route to");
         }
 
         Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members.ToArray().Where(listed => !raft.Membership.WasRemoved(listed.Id))];
@@ -94,7 +94,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];
             bool isGuest = peer != raft.Id && (now - _orderAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
             if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))
-                throw Wrong(peer, $"looks at '{string.Join(' ', actual)}' and not at '{string.Join(' ', due)}' for");
+                throw Wrong(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
         bool isOver = step(now);
         if (_drainedAt is null && (node.IsStopping || isOver))
         {
-            if (!isIdle && now - _began < limits.Drain) throw Wrong("does not wait for what is under way");
+            if (!isIdle && now - _began < limits.Drain) throw Wrong("does not wait for work in progress");
             _drainedAt = now;
             if (_raft.IsLeader && target.IsNone) JudgeHandOver();
         }
@@ -41,12 +41,12 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
     private void JudgeHandOver()
     {
         _successor = _raft.TransferTarget;
-        if (!_successor.IsNone && !view.IsConnected(_successor)) throw Wrong($"hands over to {_successor}, which is down");
+        if (!_successor.IsNone && !view.IsConnected(_successor)) throw Wrong($"transfers leadership to {_successor}, which is down");
         if (!_successor.IsNone) return;
         foreach (NodeId voter in _raft.Membership.Voters)
         {
             if (_raft.ProgressOf(voter) is { Counts: true } && _raft.Membership.Find(voter) is { IsVoter: true, IsWitness: false } && view.IsConnected(voter))
-                throw Wrong($"does not hand over, although {voter} is running");
+                throw Wrong($"does not transfer leadership, although {voter} is running");
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
             // A deposed leader may still have a copy of the request in its inbox. What it appends after a later term has committed can never be committed.
             bool isSuperseded = term < world.States.Last.Term;
-            if (givers.Count == 0 && !isSuperseded) throw new ViolationException($"OPR {leader.Id} carries out {order}, which is over");
+            if (givers.Count == 0 && !isSuperseded) throw new ViolationException($"OPR {leader.Id} executes {order}, which has already ended");
             if (givers.Count == 1) givers[0].HasActed = true;
         }
 
@@ -67,13 +67,13 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
         // No other node can verify the address of the only voter.
         if (change.Address is { } address && address != world.Addresses.Of(position) && !proposed.Before.IsAlone(change.Node))
-            return $"at {address}, where it is not";
-        if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its file says {wanted}";
+            return $"at {address}, which is not its address";
+        if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its configuration specifies {wanted}";
         if (before is { Attributes: MemberAttributes.ReadOnly } && change.Target == MembershipTarget.Voter) return "though it is read-only";
         if (proposed.Order is { Kind: OrderKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";
-        if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "and lets it come back";
+        if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "but allows it to rejoin";
         if (proposed.Order is not null) return null;
-        if (!wanted.HasFlag(MemberAttributes.Promotable) || before is not { IsVoter: false }) return "without an order";
+        if (!wanted.HasFlag(MemberAttributes.Promotable) || before is not { IsVoter: false }) return "without an admin request";
         TimeSpan addedAt = _firstAddedAt.GetValueOrDefault(change.Node);
         return change.Target == MembershipTarget.Removed && world.IsSooner(plan.Node.Raft.StaleLearnerTimeout, addedAt)
             ? $"as stale, {(world.Queue.Now - addedAt).TotalSeconds:F3} s after it has joined" : null;
@@ -81,8 +81,9 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
     private void Judge(Given given, OrderResult result)
     {
-        string said = $"OPR {given.Node.Id} says of {given.Order}: {result.Answer.Status}";
-        if (given.HasActed && !result.MayHaveActed) throw new ViolationException($"{said}, and that it has changed nothing; a leader has carried it out");
+        string said = $"OPR {given.Node.Id} reports for {given.Order}: {result.Answer.Status}";
+        if (given.HasActed && !result.MayHaveActed)
+            throw new ViolationException($"{said}, and that nothing has changed, but a leader has executed the request");
         if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.Order);
         if (!result.Answer.IsFinal) return;
         Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];

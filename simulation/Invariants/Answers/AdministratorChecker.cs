@@ -84,7 +84,8 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
             if (given.Branch.At(index).IsAdministrator(given.Login) == (status == OrderStatus.Done)) return;
         }
 
-        throw new ViolationException($"AUTH an order of {given.User}, given after entry {given.Index} was acknowledged, is answered {status}; the model says otherwise");
+        throw new ViolationException(
+            $"AUTH an admin request of {given.User}, submitted after entry {given.Index} was acknowledged, gets the response {status}; the model disagrees");
     }
 
     private sealed record Given(PendingOrder Pending, string User, long Login, CommittedStates Branch, long Index);

@@ -31,8 +31,8 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
         if (branches.All.FirstOrDefault(HasCommand) is { } found) return found;
         CommittedStates states = branches.Current;
         if (index < 1 || index > states.LastIndex)
-            throw new ViolationException($"CMD {client} has an answer from entry {index}; only {states.LastIndex} are committed");
-        throw new ViolationException($"CMD {client} has an answer from entry {index}, which is not its command");
+            throw new ViolationException($"CMD {client} has a response from entry {index}; only {states.LastIndex} are committed");
+        throw new ViolationException($"CMD {client} has a response from entry {index}, which is not its command");
     }
 
     /// <summary>Checks that the reply which a client received for an entry matches the model's.</summary>
@@ -81,7 +81,7 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
     private void Judge(string client, long index)
     {
         if (branches.Current.At(index).Outcome.Status == ModelOutcome.Applied)
-            throw new ViolationException($"CMD {client} was told that its command had failed, and it is applied as entry {index}");
+            throw new ViolationException($"CMD {client} was notified that its command had failed, but it is applied as entry {index}");
     }
 
     private static bool TryReadCommand(in Entry entry, out ReadOnlySpan<byte> command)

@@ -120,7 +120,7 @@ internal sealed class CommittedStates
         Positions.Add(entry.Position);
         _states.Add(new CommittedState(outcome, _records.State, _sessions.Count) { Administrators = Access.Administrators, Caller = Access.Caller });
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
-            throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
+            throw new ViolationException($"STORE entry {entry.Index} results in {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
         _times.OnCommitted(entry, _records.State.Revision);
         MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0 && entry.Stamp.Level >= FeatureLevel.Third);
@@ -190,7 +190,7 @@ internal sealed class CommittedStates
         {
             bool isOwed = LastIndex - index < (index % _digestSpacing == 0 ? _digestSpacing * _digestSpacing / 4 : _digestSpacing);
             if (_applier.TryGetDigest(index, out ulong digest) ? digest != _digests[index - 1] : isOwed)
-                throw new ViolationException($"DIG at index {LastIndex} the digest of entry {index} is no longer what it was");
+                throw new ViolationException($"DIG at index {LastIndex} the digest of entry {index} has changed");
         }
     }
 

@@ -31,8 +31,9 @@ internal sealed class CounterChecker
     public void OnAdded(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
-        if (count <= floor) throw new ViolationException($"COUNT {client} added to {key} and was told {count}; it was {floor} before that");
-        if (!book.Given.TryAdd(count, source)) throw new ViolationException($"COUNT {client} added to {key} and was told {count}, as somebody was before");
+        if (count <= floor) throw new ViolationException($"COUNT {client} added to {key} and received {count}; the counter was already {floor} before that");
+        if (!book.Given.TryAdd(count, source))
+            throw new ViolationException($"COUNT {client} added to {key} and received {count}, which an earlier addition also received");
         OnRead(client, key, floor, count, source);
     }
 
@@ -40,8 +41,9 @@ internal sealed class CounterChecker
     public void OnRead(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
-        if (count < floor) throw new ViolationException($"COUNT {client} read {count} from {key}; it was {floor} before that");
-        if (count > book.CountMax) throw new ViolationException($"COUNT {client} was told {count} by {key}; only {book.CountMax} additions can have happened");
+        if (count < floor) throw new ViolationException($"COUNT {client} read {count} from {key}; the counter was already {floor} before that");
+        if (count > book.CountMax)
+            throw new ViolationException($"COUNT {client} received {count} from {key}; only {book.CountMax} additions can have happened");
         book.Known = Math.Max(book.Known, count);
         book.Told.Add((count, source));
     }

@@ -20,7 +20,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
         if (IsPromised(timeToLive) && !IsDeposed(believer))
         {
             foreach (Believer other in _believers.Where(other => IsPromised(other.TimeToLive) && !IsDeposed(other)))
-                throw new ViolationException($"LOCK {holder} and {other.Holder} believe in the lock at once");
+                throw new ViolationException($"LOCK {holder} and {other.Holder} believe that they hold the lock at the same time");
             if (fencing <= _fencing) throw new ViolationException($"LOCK {holder} gets the fencing number {fencing} after {_fencing}");
             _fencing = fencing;
         }
@@ -36,10 +36,11 @@ internal sealed class HolderChecker(SimulatedWorld world)
         foreach (Believer believer in _believers)
         {
             if (HasKey(believer) || !IsPromised(believer.TimeToLive)) continue;
-            if (!HasLease(believer)) throw new ViolationException($"LOCK {believer.Holder} believes in the lock, and its key {believer.Key} is gone");
+            if (!HasLease(believer))
+                throw new ViolationException($"LOCK {believer.Holder} believes that it holds the lock, but its key {believer.Key} is gone");
             believer.DeposedAt ??= world.Queue.Now;
             if (world.Queue.Now - believer.DeposedAt > believer.TimeToLive)
-                throw new ViolationException($"LOCK {believer.Holder} believes in the lock a whole time to live after its key {believer.Key} was deleted");
+                throw new ViolationException($"LOCK {believer.Holder} believes that it holds the lock a full TTL after its key {believer.Key} was deleted");
         }
     }
 

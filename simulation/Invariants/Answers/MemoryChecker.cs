@@ -20,7 +20,8 @@ internal static class MemoryChecker
         var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name && !WorkloadPlan.IsCounter(record.Key)).ToList();
         long bytes = (256L * (state.Leases.Count - (state.Records.ContainsKey(RevisionMarker.Name) ? 1 : 0)))
             + keys.Sum(record => 176L + record.Key.Length + (hasPages ? 0 : record.Value.Length) + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
-        if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
+        if (bytes > budget.DataBytes)
+            throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, but its budget is {budget.DataBytes}");
     }
 
     public static void OnRejected(ReadOnlySpan<byte> command)
@@ -28,6 +29,6 @@ internal static class MemoryChecker
         _ = CallerMark.Take(ref command);
         bool addsNothing = KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? simple.Operation == KeyValueOperation.Delete
             : StoreCommand.TryRead(command) is StoreCommand.Renew or StoreCommand.Revoke or StoreCommand.Compact;
-        if (addsNothing) throw new ViolationException("HEAP a command that adds nothing is refused for want of memory");
+        if (addsNothing) throw new ViolationException("HEAP a command that adds nothing is rejected for lack of memory");
     }
 }

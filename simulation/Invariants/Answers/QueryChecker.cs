@@ -33,7 +33,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     {
         StoreResponse answer = QueryReader.Execute(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
         if (answer.MayBeOutdated && default(Admission).After(answer, consistency) == AfterRead.Answer)
-            throw new ViolationException($"PAST {who} reads at its own revision {revision}, and is told {answer.Status} at index {answer.AppliedIndex}");
+            throw new ViolationException($"PAST {who} reads at its own revision {revision}, but gets {answer.Status} at index {answer.AppliedIndex}");
     }
 
     public void Judge(StoreQuery query, StoreResponse answer)

@@ -24,7 +24,7 @@ internal static class QuotaChecker
         foreach (ModelLimit limit in state.Limits)
         {
             if (limit.UseIn(state) is var use && use > limit.Most && use > limit.UseIn(past(limit.SetAt)))
-                throw new ViolationException($"QUOTA at index {state.Index} the use is {use}, beyond the quota of {limit} from index {limit.SetAt}");
+                throw new ViolationException($"QUOTA at index {state.Index} the usage is {use}, which exceeds the quota of {limit} from index {limit.SetAt}");
         }
     }
 
@@ -60,7 +60,7 @@ internal static class QuotaChecker
             ? simple.Operation == KeyValueOperation.Delete ? (0, 0) : (1, simple.Key.Length + simple.Value.Length)
             : StoreCommand.TryRead(command) is StoreCommand.Transact transact ? MostOf(transact.Transaction) : (0, 0);
         long leases = StoreCommand.TryRead(command) is StoreCommand.Grant ? 1 : 0;
-        if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is refused for {refusal.Cause}");
+        if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is rejected with {refusal.Cause}");
         (string resource, long most) = refusal.Cause switch
         {
             RejectionCause.LeaseQuota => (ModelLimit.Leases, leases),
@@ -70,7 +70,7 @@ internal static class QuotaChecker
         };
         bool isTrue = resource.Length == 0 || (refusal.Amount + most > refusal.Limit && committed.Any(state => state.Limits.Exists(limit =>
             (limit.Name, limit.Resource, limit.Most) == (refusal.Subject, resource, refusal.Limit) && limit.UseIn(state) == refusal.Amount)));
-        if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {refusal}, which no committed state bears out");
+        if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {refusal}, which no committed state justifies");
     }
 
     private static (long Keys, long Bytes) MostOf(TxnOperation operation)

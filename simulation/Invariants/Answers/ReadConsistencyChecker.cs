@@ -58,7 +58,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     public void OnShown(CommittedStates states, Node node, int position, long promised, in KeyValueView view)
     {
         if (view.AppliedIndex < promised)
-            throw new ViolationException($"READ {node.Id} promises its state at index {promised} and shows the one at {view.AppliedIndex}");
+            throw new ViolationException($"READ {node.Id} promises its state at index {promised}, but shows the one at {view.AppliedIndex}");
         if (view.AppliedIndex > states.LastIndex)
             throw new ViolationException($"READ {node.Id} shows its state at index {view.AppliedIndex}; only {states.LastIndex} entries are committed");
         if (view.AppliedIndex < _shown[position])
@@ -90,7 +90,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     public void JudgeFreshness(string what, LogPosition acknowledged, LogPosition source)
     {
         if (source < acknowledged)
-            throw new ViolationException($"FRESH {what} is from entry {source}; before it began, somebody had an answer from entry {acknowledged}");
+            throw new ViolationException($"FRESH {what} is from entry {source}, but before it began, a response had already come from entry {acknowledged}");
         OnAcknowledged(source);
     }
 }

@@ -12,6 +12,6 @@ internal static class RequestLimitsChecker
     public static void OnAccepted(string who, StoreCommand command)
     {
         if (!Limits.MayPropose(EntryKind.Command, command.Encode().Fill(1, 1, 0).Span))
-            throw new ViolationException($"TXN a node's limits refuse a small command of {who} that the store accepts");
+            throw new ViolationException($"TXN a node's limits reject a small command of {who} that the store accepts");
     }
 }

@@ -44,7 +44,7 @@ internal sealed class RoundChecker(int nodeCount)
         int at = (int)(reign.Confirmed - reign.FirstRound);
         TimeSpan began = at >= 0 && at < reign.Began.Count ? reign.Began[at] : at < 0 ? TimeSpan.Zero : TimeSpan.MaxValue;
         if (began < askedAt)
-            throw new ViolationException($"ROUND {node.Id} answers a read that came at {askedAt}, and no round that began later than {began} is confirmed");
+            throw new ViolationException($"ROUND {node.Id} serves a read that arrived at {askedAt}, but no round that began later than {began} is confirmed");
     }
 
     private LeadershipTerm? ReignOf(int position, Node node) =>

@@ -30,7 +30,8 @@ internal sealed class TimelineChecker
 
     public void Judge(Timeline? timeline)
     {
-        if (timeline is null != (_entries.Count == 0)) throw new ViolationException($"TIME {_entries.Count} entries have a date, and the timeline does not agree");
+        if (timeline is null != (_entries.Count == 0))
+            throw new ViolationException($"TIME {_entries.Count} entries have a date, but the timeline does not agree");
         if (timeline is null) return;
         var search = new TimeSearch(Timeline.Read(timeline.ToBytes())!, _entries[^1].DateMs);
         for (int i = _entries.Count - 1; i > 0; i -= 1 + (_entries.Count / EntriesJudgedMax))
@@ -40,7 +41,7 @@ internal sealed class TimelineChecker
             foreach (long dateMs in (ReadOnlySpan<long>)[secondMs, secondMs + 1000, entry.DateMs - 1, entry.DateMs, entry.ReachedMs + 1]) JudgeTime(search, dateMs);
             if (entry.Revision == entry.Index && timeline.TimeOf(entry.Index) is var span
                 && (span.EarlierMs > entry.DateMs || span.LaterMs < entry.DateMs || span.LaterMs - span.EarlierMs >= 1000))
-                throw new ViolationException($"TIME revision {entry.Index} was made at {entry.DateMs}, and the timeline says {span}");
+                throw new ViolationException($"TIME revision {entry.Index} was created at {entry.DateMs}, but the timeline says {span}");
         }
     }
 
@@ -49,11 +50,11 @@ internal sealed class TimelineChecker
         TimeResponse answer = search.RevisionAt(dateMs);
         long? truth = RevisionAt(dateMs);
         if (answer.Verdict == TimeResultKind.Exact ? answer.Revision != truth : truth is not null && dateMs % 1000 == 0)
-            throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, and the timeline says {answer}");
+            throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, but the timeline says {answer}");
         foreach (long nearestMs in (ReadOnlySpan<long>)[answer.EarlierMs, answer.LaterMs])
         {
             if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Verdict != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
-                throw new ViolationException($"TIME the refusal of {dateMs} names {nearestMs}, for which the timeline says {nearest}");
+                throw new ViolationException($"TIME the rejection of {dateMs} suggests {nearestMs}, for which the timeline says {nearest}");
         }
     }
 

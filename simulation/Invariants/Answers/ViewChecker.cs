@@ -25,7 +25,7 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
             Count++;
         }
 
-        if (isLast && Count < expected.Count) throw Wrong($"comes to the end, and lacks {expected[Count]}");
+        if (isLast && Count < expected.Count) throw Wrong($"reaches the end, but lacks {expected[Count]}");
     }
 
     /// <summary>Checks the rejection that a reader has received in place of its next items.</summary>
@@ -34,8 +34,9 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
     /// <param name="newest">The model at the node's applied index.</param>
     public void OnRejected(StoreStatus status, bool wasRevoked, ModelState newest)
     {
-        if (status != StoreStatus.Compacted || newest.StatusOf(revision) != status) throw Wrong($"is told {status}; history begins at revision {newest.CompactRevision}");
-        if (!wasRevoked) throw Wrong("is cut off by a compaction, and its view was not revoked");
+        if (status != StoreStatus.Compacted || newest.StatusOf(revision) != status)
+            throw Wrong($"gets {status}; history begins at revision {newest.CompactRevision}");
+        if (!wasRevoked) throw Wrong("is cut off by a compaction, although its view was not revoked");
     }
 
     /// <summary>Checks an error that the reader has received in place of a value.</summary>
@@ -43,7 +44,7 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
     /// <param name="hasMetFault">Whether the page that the reader last read is corrupted, or the disk failed that read.</param>
     public void OnFailed(string error, bool hasMetFault)
     {
-        if (!hasMetFault) throw Wrong($"cannot read a value, and no fault has struck its page: {error}");
+        if (!hasMetFault) throw Wrong($"cannot read a value, although no fault has affected its page: {error}");
     }
 
     private ViolationException Wrong(string what) => new($"VIEW {who} at revision {revision} {what}");

@@ -44,13 +44,13 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
             long before = _cursor.NextRevision;
             StoreStatus status = _cursor.Read(root, batches);
             if (status is StoreStatus.Compacted or StoreStatus.UpgradeRequired && status == states.At(root.AppliedIndex).Store.StatusOf(_next)) return false;
-            if (status != StoreStatus.Ok) throw Wrong($"ends as {status} at index {root.AppliedIndex}, which is not so");
+            if (status != StoreStatus.Ok) throw Wrong($"ends as {status} at index {root.AppliedIndex}, which is incorrect");
             foreach (WatchBatch batch in batches) Judge(states, root.AppliedIndex, batch);
             if (_cursor.NextRevision == before) break;
         }
         while (_cursor.IsBehind(root));
 
-        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Wrong($"has read all of index {root.AppliedIndex}, and lacks {missed}") : true;
+        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Wrong($"has read all of index {root.AppliedIndex}, but lacks {missed}") : true;
     }
 
     public void Judge(CommittedStates states, long appliedIndex, WatchBatch batch)

@@ -52,7 +52,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         else if (heard.Kind == MessageKind.PreVoteRequest && !_hasGivenWay && !MustProtect(before, now)) (_mayWaitSince, _hasGivenWay) = (now, true);
         if (raft.Term == before.Term) return;
         if (raft.Role == Role.Candidate) OnElection(isInvited: heard.Kind == MessageKind.TimeoutNow && heard.Term == before.Term);
-        else if (!TellsOfTerm(heard, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} by a {heard.Kind} of {heard.From}, which is no reason");
+        else if (!TellsOfTerm(heard, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} on a {heard.Kind} from {heard.From}, which does not justify that");
         _granted.Clear();
     }
 
@@ -76,7 +76,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         bool followsOnly = raft.LacksData || raft.Membership.IsWitness(raft.Id) || raft.Membership.WasRemoved(raft.Id);
         _mustTimeOut &= followsOnly || (IsFitVoter && !disk.HasWaited(Bounds.TooShort(options), now));
         if (_mustTimeOut && now - _mayWaitSince > bound)
-            throw Slow($"has not heard {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, and still takes it for its leader");
+            throw Slow($"has not heard from {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, but still considers it the leader");
     }
 
     private void OnLeaderHeard(in ReceivedFrame heard, in RoleState before, TimeSpan now)
@@ -87,7 +87,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         _leaderHeardAt = now;
         _mustTimeOut = true;
         if (raft.Role != Role.Follower || raft.Leader != heard.From || raft.Term != heard.Term)
-            throw Slow($"has a {heard.Kind} of {heard.From}, which leads term {heard.Term}, and does not follow it");
+            throw Slow($"receives a {heard.Kind} from {heard.From}, which leads term {heard.Term}, but does not follow it");
     }
 
     private void OnPreVote(in ReceivedFrame heard, in RoleState before)
@@ -99,7 +99,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     private void OnElection(bool isInvited)
     {
         if (!isInvited && !Majorities.Agree(raft.Membership, member => member.Id == raft.Id || _granted.Contains(member.Id)))
-            throw Dear($"begins term {raft.Term} without the pre-votes of a quorum, and no leader has asked for that");
+            throw Dear($"begins term {raft.Term} without the pre-votes of a quorum, although no leader has asked it to");
     }
 
     /// <summary>

@@ -27,7 +27,7 @@ internal static class ClaimChecker
             _ => true,
         };
         if (!isTrue && !world.Excuses.ExcusesBlame(told))
-            throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
+            throw new ViolationException($"TOLD {node.Id} reports {told.Stage} {told.Peer}, but no such thing has happened");
     }
 
     /// <summary>Checks a notice that tells a peer that it is not a member, or that the members know it by another directory.</summary>
@@ -36,6 +36,6 @@ internal static class ClaimChecker
         if (!notice.Life.IsNone || peer.HasChangedDirectory || notice.At.Index < sender.Snapshot.Last.Index) return;
         Membership members = sender.MembershipAt(notice.At.Index);
         if (members.IsInitial || (members.Find(peer.Id) is { } member && (member.Identity.IsNone || member.Identity == peer.Identity)))
-            throw new ViolationException($"TOLD {sender.Id} tells {peer.Id} that it is no member; the members are {members}");
+            throw new ViolationException($"TOLD {sender.Id} notifies {peer.Id} that it is not a member; the members are {members}");
     }
 }

@@ -40,7 +40,8 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
 
         // On a single node, a write may wait for its values, and memory can run short in the meantime.
         bool hasLostRoom = _open[at].LedTerm is not null && HoldsPutsBack;
-        if (isOverloaded && _open[at].HasRoom && !hasLostRoom) throw new ViolationException($"WAIT {node.Id} calls itself overloaded, and has room for request {token}");
+        if (isOverloaded && _open[at].HasRoom && !hasLostRoom)
+            throw new ViolationException($"WAIT {node.Id} reports that it is overloaded, but has capacity for request {token}");
         _open.RemoveAt(at);
     }
 
@@ -53,7 +54,8 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
             // A pause or a clock jump counts for at most one election timeout, because the node may begin a request's next wait only afterwards.
             TimeSpan step = now - (request.SeenAt ?? now);
             (request.SeenAt, request.Waited) = (now, request.Waited + (step < options.Raft.ElectionTimeoutMax ? step : options.Raft.ElectionTimeoutMax));
-            if (request.Waited > _bound) throw new ViolationException($"WAIT {node.Id} does not answer request {request.Token}, whose time is long over");
+            if (request.Waited > _bound)
+                throw new ViolationException($"WAIT {node.Id} does not respond to request {request.Token}, whose deadline has long passed");
         }
     }
 

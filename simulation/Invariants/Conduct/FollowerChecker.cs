@@ -23,9 +23,9 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
     public void OnFrame(in ReceivedFrame heard, in RoleState stance, bool isRefused, TimeSpan now)
     {
         if (heard.Term > raft.Term && heard.IsValid && TellsTerm(heard, stance, now))
-            throw new ViolationException($"TERM {raft.Id} hears of term {heard.Term} by a {heard.Kind} of {heard.From}, and stays in {raft.Term}");
+            throw new ViolationException($"TERM {raft.Id} learns of term {heard.Term} from a {heard.Kind} of {heard.From}, but stays in {raft.Term}");
         if (heard.IsOfLeader && Held != _before && (isRefused || heard.Term < stance.Term || raft.IsAbandoned))
-            throw new ViolationException($"TERM {raft.Id} acts on a {heard.Kind} of {heard.From}, which it has no reason to obey");
+            throw new ViolationException($"TERM {raft.Id} acts on a {heard.Kind} from {heard.From}, which it has no reason to obey");
     }
 
     private bool TellsTerm(in ReceivedFrame heard, in RoleState stance, TimeSpan now) => heard.IsOfFollower || heard.Kind switch

@@ -21,6 +21,7 @@ internal static class GateChecker
 
     private static void MustReject(Node node, ReadConsistency consistency, TimeSpan at)
     {
-        if (node.Gate.Admits(consistency, at)) throw new ViolationException($"READ the gate of {node.Id} admits a {consistency} read at {at}, unlike its loop");
+        if (node.Gate.Admits(consistency, at))
+            throw new ViolationException($"READ the gate of {node.Id} admits a {consistency} read at {at} that its loop would not serve");
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
 
         // A step-down because of a higher term is covered by the checks of term changes.
         if (!raft.IsLeader && raft.Term == before.Term && !(heard.Kind == MessageKind.IdentityNotice && !raft.IsMember))
-            throw Dear($"steps down for a {heard.Kind} of {heard.From}");
+            throw Dear($"steps down because of a {heard.Kind} from {heard.From}");
         if (heard.Kind == MessageKind.OrderRequest) _mayTransferAt = now;
     }
 
@@ -41,18 +41,18 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);
             bool isStalled = _waiting.Term == raft.Term && _waiting.Index > raft.CommitIndex && now - _waiting.Since >= options.ElectionTimeoutMax * 2;
             if (isVoter && !hasDiskTrouble && !isStalled && IsHeardByQuorum(now - Bounds.TooShort(options), surely: true))
-                throw Dear("steps down, although a quorum answers it, its disk works and it commits");
+                throw Dear("steps down, although a quorum responds to it, its disk works and it commits");
             return;
         }
 
         long first = Math.Min(raft.CommitIndex + 1, raft.Log.LastIndex);
         if ((_waiting.Term, _waiting.Index) != (raft.Term, first)) _waiting = (now, raft.Term, first);
         TimeSpan bound = Bounds.ForTimeout(options);
-        if (!raft.IsAlone && !IsHeardByQuorum(now - bound, surely: false)) throw Slow("has long heard no quorum, and goes on leading");
+        if (!raft.IsAlone && !IsHeardByQuorum(now - bound, surely: false)) throw Slow("has not heard from a quorum for a long time, but continues to lead");
         if (!raft.IsAlone && disk.HasHung(bound, now)) throw Slow("leads on a disk that hangs");
         if (HasOrder || hasDiskTrouble) _mayTransferAt = now;
         if (!raft.TransferTarget.IsNone && !(now - _mayTransferAt <= bound))
-            throw Dear($"hands over to {raft.TransferTarget}, or goes on trying to, although its disk works and no one has lately asked");
+            throw Dear($"transfers leadership to {raft.TransferTarget}, or keeps trying to, although its disk works and there was no recent request");
     }
 
     private bool IsHeardByQuorum(TimeSpan since, bool surely) => Majorities.Agree(

@@ -141,7 +141,7 @@ internal sealed class NodeBehaviorChecker
     {
         _now = now;
         if (_raft.Term != _stance.Term || (_stance.Role == Role.Leader && !_raft.IsLeader))
-            throw new ViolationException($"TERM {_raft.Id} leaves term {_stance.Term}, or steps down, by neither a frame nor a timeout");
+            throw new ViolationException($"TERM {_raft.Id} leaves term {_stance.Term}, or steps down, without a frame or a timeout");
         if (_raft.TransferTarget != _stance.TransferTarget) _reign.OnTransferAsked(now);
         Advance();
     }
@@ -189,7 +189,10 @@ internal sealed class NodeBehaviorChecker
         if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _stance, _now);
         if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, ReceivedFrame.Read<RecoveryNotice>(frame));
         if (kind == MessageKind.ForwardedCommand && !_network.IsConnected(target))
-            throw new ViolationException($"ANS {_raft.Id} forwards a command to {target} without a connection, and could have refused it for certain");
+        {
+            throw new ViolationException(
+                $"ANS {_raft.Id} forwards a command to {target} without a connection, although it could have rejected the command with a definite outcome");
+        }
     }
 
     public void OnEvent(NodeEvent happened)
@@ -197,7 +200,7 @@ internal sealed class NodeBehaviorChecker
         _reports.OnEvent(happened);
         _preference.OnEvent(happened, _now);
         if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtect(_stance, _now))
-            throw new ViolationException($"TOLD {_raft.Id} tells {happened}, although it hears a leader and has not been refused");
+            throw new ViolationException($"TOLD {_raft.Id} reports {happened}, although it hears from a leader and has not been rejected");
         if (happened is RoleChange) Requests.OnDisruption();
     }
 
@@ -245,7 +248,7 @@ internal sealed class NodeBehaviorChecker
         bool isAhead = notice.Step == RecoveryStep.Witnessed && _raft.Leader.IsNone && notice.Last > _raft.Log.Last;
         bool isTold = Told<WitnessEvent>() is { Stage: WitnessStage.Ahead };
         if (isTold != isAhead && (isTold || heard.IsValid))
-            throw new ViolationException($"TOLD {_raft.Id} {(isTold ? "says" : "does not say")} that {heard.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
+            throw new ViolationException($"TOLD {_raft.Id} {(isTold ? "reports" : "does not report")} that {heard.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
     }
 
     /// <summary>Returns the first event of type <c>TEvent</c> that the current frame caused, or null if there is none.</summary>

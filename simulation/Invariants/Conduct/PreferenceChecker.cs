@@ -66,9 +66,9 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
 
     private string? FindError(NodeId target, TimeSpan now)
     {
-        if (!options.PreferredLeaders.Contains(target) || options.PreferredLeaders.Contains(node.Id)) return "against its list";
+        if (!options.PreferredLeaders.Contains(target) || options.PreferredLeaders.Contains(node.Id)) return "contrary to its list of preferred leaders";
         if (_raft.Membership.Find(target) is not { IsVoter: true, IsWitness: false }) return "which cannot lead";
-        if (_suspended.Term == _term && now < _suspended.Until) return "although a transfer order has suspended the preference";
+        if (_suspended.Term == _term && now < _suspended.Until) return "although a transfer request has suspended the preference";
         if (!_peers.TryGetValue(target, out (TimeSpan HeardAt, TimeSpan TroubleAt) peer) || now - peer.HeardAt > options.Raft.ElectionTimeoutMax * 2)
             return "which is silent";
         if (now - peer.TroubleAt < HealthyTime) return "which was recently silent or had a full disk";

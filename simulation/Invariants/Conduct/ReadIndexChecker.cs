@@ -108,7 +108,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
                 // checker covers that case.
                 if (!isEndorsed || request.Committed.Term <= _raft.Term) JudgeIndex(what, response.Index, request);
                 if (!isEndorsed && !IsConfirmedHere(request))
-                    throw Wrong($"{what}, and no quorum has endorsed the request or answered a round that was sent after the request arrived");
+                    throw Wrong($"{what}, but no quorum has endorsed the request or responded to a round that was sent after the request arrived");
                 break;
         }
     }
@@ -124,7 +124,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         if (!isServed) return;
         JudgeIndex("serves a read from its state", node.AppliedIndex, read.Arrival);
         if (IsConfirmedHere(read.Arrival)) return;
-        if (read.GivenIndex < 0) throw Wrong("serves a read, and neither a leader nor a quorum has answered anything that was sent after the read arrived");
+        if (read.GivenIndex < 0) throw Wrong("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
         JudgeIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
     }
 
@@ -173,9 +173,9 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private void JudgeEndorsement(NodeId leader, Endorsement word)
     {
-        if (!_takeEndorsements.Contains(leader)) throw Wrong($"endorses {leader}, whose program drops such a request");
-        if (!_raft.Counts) throw Wrong($"endorses {leader}, and may have forgotten a vote");
-        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Wrong($"endorses {leader} as {word}, which it is not");
+        if (!_takeEndorsements.Contains(leader)) throw Wrong($"endorses {leader}, whose release drops such a request");
+        if (!_raft.Counts) throw Wrong($"endorses {leader}, although it may have forgotten a vote");
+        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Wrong($"endorses {leader} with {word}, which is not its own term and identity");
     }
 
     private void Confirm(Membership members)

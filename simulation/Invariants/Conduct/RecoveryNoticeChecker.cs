@@ -21,7 +21,7 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
     public void OnSent(NodeId target, in RecoveryNotice notice)
     {
         if (notice.Step == RecoveryStep.Target && notice.Last.Term != notice.Term)
-            throw new ViolationException($"REC {raft.Id} leads term {notice.Term}, and lets {target} end its recovery at {notice.Last}, before that term");
+            throw new ViolationException($"REC {raft.Id} leads term {notice.Term}, but lets {target} end its recovery at {notice.Last}, before that term");
         if (notice.Step != RecoveryStep.Report) return;
         _question = notice.Id;
         _answers.RemoveAll(heard => !IsRecent(heard.Answer));
@@ -42,7 +42,7 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
         foreach (Member member in told.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
         {
             bool isSound = HasSaid(member.Id, answer => answer is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
-            if (member.Id != raft.Id && !isSound) throw Untrue(told, $"has not heard that {member.Id} is without leader and damage");
+            if (member.Id != raft.Id && !isSound) throw Untrue(told, $"has not heard that {member.Id} has no leader and no corruption");
         }
     }
 
@@ -50,5 +50,5 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
 
     private bool HasSaid(NodeId member, Func<RecoveryNotice, bool> fits) => _answers.Exists(heard => heard.From == member && fits(heard.Answer));
 
-    private ViolationException Untrue(RecoveryEvent told, string why) => new($"REC {raft.Id} concludes {told.Stage}, and {why}");
+    private ViolationException Untrue(RecoveryEvent told, string why) => new($"REC {raft.Id} concludes {told.Stage}, but {why}");
 }

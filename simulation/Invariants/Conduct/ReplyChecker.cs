@@ -55,6 +55,6 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     public void OnPass(TimeSpan now)
     {
         if (!disk.IsWriting && _owed.FindOverdue(now, Bounds.ForMessage(options)) is var (peer, kind))
-            throw new ViolationException($"WAIT {raft.Id} has long owed {peer} a {kind}, and its disk is idle");
+            throw new ViolationException($"WAIT {raft.Id} has long owed {peer} a {kind}, although its disk is idle");
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ReportChecker(Node node)
             StateConfirmed => Turn(ref _isInDoubt, false) || _raft.IsWitness || _raft.IsAbandoned,
             _ => true,
         };
-        if (!isNews) throw new ViolationException($"TOLD {node.Id} tells {happened}, which does not follow from what it has told before");
+        if (!isNews) throw new ViolationException($"TOLD {node.Id} reports {happened}, which does not follow from its earlier reports");
     }
 
     public void OnPass()
@@ -55,10 +55,10 @@ internal sealed class ReportChecker(Node node)
         Hold("whether it is abandoned", _isAbandoned, _raft.IsAbandoned);
         if (_raft.IsAbandoned) return;
         Hold("its standing", _standing, _raft.Standing);
-        if (!_raft.IsWitness) Hold("whether it doubts its state", _isInDoubt, node.DoubtIndex > 0);
+        if (!_raft.IsWitness) Hold("whether it has an unresolved digest mismatch", _isInDoubt, node.DoubtIndex > 0);
         Hold("whether it relies on a witness", _reliesOnWitness, _raft.ReliesOnWitness);
         if (_raft.Recovery == RecoveryReason.Superseded) return;
-        Hold("whether it recovers", _isRecovering, _raft.IsRecovering);
+        Hold("whether it is recovering", _isRecovering, _raft.IsRecovering);
         Hold("whether it has accepted a loss", _isLossAccepted, _raft.IsRecovering && _raft.Counts);
     }
 
@@ -120,6 +120,7 @@ internal sealed class ReportChecker(Node node)
 
     private void Hold<T>(string what, T told, T actual)
     {
-        if (!EqualityComparer<T>.Default.Equals(told, actual)) throw new ViolationException($"TOLD {node.Id} has told {told} of {what}; it is {actual}");
+        if (!EqualityComparer<T>.Default.Equals(told, actual))
+            throw new ViolationException($"TOLD {node.Id} has reported {told} for {what}; the actual value is {actual}");
     }
 }

@@ -49,12 +49,13 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
 
         // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.
         if (request.Prefix is { } prefix && node.Machines?.RejectionOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
-        throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");
+        throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it is serving and {_raft.Leader} leads");
     }
 
     public void OnPass()
     {
-        if (node.PendingWrites == 0 && node.PendingWriteBytes != 0) throw new ViolationException($"TOLD {node.Id} counts {node.PendingWriteBytes} bytes of writes, and none waits");
+        if (node.PendingWrites == 0 && node.PendingWriteBytes != 0)
+            throw new ViolationException($"TOLD {node.Id} counts {node.PendingWriteBytes} bytes of pending writes, but no write is pending");
     }
 
     private bool CanServe(bool isRead)

@@ -40,7 +40,7 @@ internal sealed class ResumeChecker
         long sound = disks.Where(disk => disk.Shown().Contains(file) && disk.FlipsOf(file).Count == 0)
             .Select(disk => EndOfChunks(_part.AsSpan().CommonPrefixLength(disk.Peek(file)))).DefaultIfEmpty().Max();
         if (stored.NextOffset < sound)
-            throw new ViolationException($"COST {_node} has started with {sound} sound bytes of {snapshot}, and asks for them again from {stored.NextOffset}");
+            throw new ViolationException($"COST {_node} has started with {sound} intact bytes of {snapshot}, but asks for them again from {stored.NextOffset}");
     }
 
     private long EndOfChunks(int length)

@@ -14,7 +14,7 @@ internal sealed class SavingChecker(NodeId node, SnapshotPolicy policy)
     public void OnSave(bool isOwn, TimeSpan now)
     {
         if (_isSaving) throw new ViolationException($"COST {node} asks for a snapshot while it writes one");
-        if (isOwn && now - _failedAt < policy.RetryInterval / 10) throw new ViolationException($"COST {node} tries again at once after a snapshot has failed");
+        if (isOwn && now - _failedAt < policy.RetryInterval / 10) throw new ViolationException($"COST {node} retries immediately after a snapshot has failed");
         _isSaving = true;
     }
 

@@ -19,7 +19,10 @@ internal sealed class SnapshotReceiveChecker(NodeId node, Func<LogPosition, bool
             case SnapshotResult.Stored stored:
                 bool isLess = !stored.IsFull && stored.Snapshot == _stored?.Snapshot && stored.NextOffset < _stored.NextOffset;
                 if (isLess && !(stored.NextOffset == 0 && mayBeWrong(stored.Snapshot.Last)))
-                    throw new ViolationException($"COST {node} had {_stored!.NextOffset} bytes of {stored.Snapshot}, and asks for them again from {stored.NextOffset}");
+                {
+                    throw new ViolationException(
+                        $"COST {node} had {_stored!.NextOffset} bytes of {stored.Snapshot}, but asks for them again from {stored.NextOffset}");
+                }
 
                 // A complete snapshot that the node does not install is removed.
                 _stored = stored.NextOffset < stored.Snapshot.Bytes ? stored : null;

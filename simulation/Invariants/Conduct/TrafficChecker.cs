@@ -20,7 +20,10 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
         if (kind != MessageKind.AppendRequest || peer.IsDoubtful) return;
         AppendRequest append = ReceivedFrame.Read<AppendRequest>(frame);
         if (append.EntryCount > 0 && append.Previous.Index < peer.Acknowledged)
-            throw new ViolationException($"COST {raft.Id} sends {target} entry {append.Previous.Index + 1}, which has acknowledged {peer.Acknowledged}");
+        {
+            throw new ViolationException(
+                $"COST {raft.Id} sends {target} entry {append.Previous.Index + 1}, although that peer has acknowledged {peer.Acknowledged}");
+        }
     }
 
     /// <summary>Checks a leader that asks its disk for a snapshot chunk to send.</summary>
@@ -28,7 +31,8 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
     {
         if (read.Term == raft.Term && peers.Find(read.Peer) is { IsDoubtful: false, Acknowledged: > 0 } peer && peer.Acknowledged >= raft.Log.Base.Index
             && !peer.Progress.IsUnderRepair)
-            throw new ViolationException($"COST {raft.Id} sends {read.Peer} a snapshot, although its log goes on from entry {peer.Acknowledged}, which that has");
+            throw new ViolationException(
+                $"COST {raft.Id} sends {read.Peer} a snapshot, although its log continues from entry {peer.Acknowledged}, which that peer has");
     }
 
     /// <summary>Checks at the end of a leader's pass that no peer goes too long without a heartbeat.</summary>

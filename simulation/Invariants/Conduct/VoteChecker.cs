@@ -26,11 +26,11 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         if (told is null)
         {
             if (!heard.IsValid || mayProtect) return;
-            throw new ViolationException($"WAIT {raft.Id} hears no leader, and ignores the {heard.Kind} of {heard.From}");
+            throw new ViolationException($"WAIT {raft.Id} hears from no leader, but ignores the {heard.Kind} of {heard.From}");
         }
 
         if ((told.Candidate, told.Term, told.IsPreVote) != (heard.From, heard.Term, isPreVote))
-            throw new ViolationException($"TOLD {raft.Id} tells {told} of a {heard.Kind} of {heard.From} for term {heard.Term}");
+            throw new ViolationException($"TOLD {raft.Id} reports {told} for a {heard.Kind} of {heard.From} for term {heard.Term}");
         if (told.Refusal is not { } refusal)
         {
             bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
@@ -44,7 +44,8 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 
         // A node that is waiting for its disk could not yet vote in a later term.
         hasReason |= isPreVote && heard.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
-        if (!hasReason) throw new ViolationException($"WAIT {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term} without a reason: '{refusal}'");
+        if (!hasReason)
+            throw new ViolationException($"WAIT {raft.Id} rejects the {heard.Kind} of {heard.From} for term {heard.Term} without a valid reason: '{refusal}'");
     }
 
     private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame heard)

@@ -34,9 +34,9 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     public void OnWritten(PersistBatch write)
     {
         if (countWaiting() != _waitingAtWrite && _groupBytes >= plan.WriteBytesMax)
-            throw new ViolationException($"LIM {node} takes another batch into a group of {_groupBytes} bytes; {plan.WriteBytesMax} end one");
+            throw new ViolationException($"LIM {node} adds another batch to a group of {_groupBytes} bytes; a group must end at {plan.WriteBytesMax}");
         if (write.EntryCount > 0 && _now >= _syncingSince + plan.Flush?.Interval)
-            throw new ViolationException($"LIM {node} writes on at {_now}, while entries wait for their sync since {_syncingSince}");
+            throw new ViolationException($"LIM {node} continues to write at {_now}, while entries have waited for their sync since {_syncingSince}");
         _waitingAtWrite = countWaiting();
         foreach (Entry fill in write.Fills) _groupBytes += fill.Size;
         foreach (ref readonly Entry entry in write.Entries) _groupBytes += entry.Size;
@@ -61,12 +61,12 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         if (plan.Flush is { } limits && _entriesSince is { } since && !work.IsOver && !_isSyncing)
         {
             bool isLate = _unsyncedEntries >= limits.Threshold ? !work.IsDue(_now) : !(work.NextAt <= since + limits.Interval);
-            if (isLate) throw new ViolationException($"LIM {node} puts off the sync of {_unsyncedEntries} entries, which wait since {since}");
+            if (isLate) throw new ViolationException($"LIM {node} postpones the sync of {_unsyncedEntries} entries, which have waited since {since}");
         }
 
         if (work.Waiting > 0) return;
         bool isAll = _hasSkipped ? (_asked.Vote, _asked.Recovery) == (_written.Vote, _written.Recovery) : _asked == _written;
-        if (!isAll) throw new ViolationException($"DUR {node} is done with batches that ask for {_asked}, and has written {_written}");
+        if (!isAll) throw new ViolationException($"DUR {node} has completed batches that ask for {_asked}, but has written {_written}");
         (_asked, _written, _hasSkipped) = (default, default, false);
     }
 

@@ -52,7 +52,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         if (operation.Kind == DiskOperationKind.Sync) _copy?.OnSegmentSynced();
         if (operation.Kind == DiskOperationKind.Write) (_lastWrite, _records) = (operation, null);
         if (operation.Kind == DiskOperationKind.Rename && !_mayHaveLeftovers && IsNamed(operation.File, ".log") && CountSpares() >= plan.RecycledSegmentsMax)
-            throw new ViolationException($"LIM {node} keeps {operation.File} for later use beside {CountSpares()} others");
+            throw new ViolationException($"LIM {node} keeps {operation.File} for reuse in addition to {CountSpares()} others");
     }
 
     public void BeginWrite() => _rejections = 0;
@@ -63,7 +63,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         if (write is { HardState: null, TruncateFrom: null, Recovery: null, EntryCount: 0, Fills.Count: 0 })
         {
             if (write.DropBefore is not null && disk.IsLastUnsynced(".log") && IsAtEase)
-                throw new ViolationException($"DUR {node} has dropped what precedes entry {write.DropBefore}, and its log is not synced");
+                throw new ViolationException($"DUR {node} has dropped the entries before {write.DropBefore}, but its log is not synced");
             return;
         }
 
@@ -73,7 +73,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         bool mayUseNotes = write is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
         long end = _lastWrite.Offset + _lastWrite.Length;
         if (!mayUseNotes && disk.LengthOf(_lastWrite.File) < end + RecordBytes)
-            throw new ViolationException($"ROOM {node} writes up to {end} of {_lastWrite.File}, and keeps no room for a note there (D7)");
+            throw new ViolationException($"ROOM {node} writes up to {end} of {_lastWrite.File}, and leaves no space for a note record there (D7)");
     }
 
     /// <summary>Checks a write that failed for lack of space. No part of it may remain, and no segment may be kept for reuse (D7).</summary>
@@ -89,12 +89,12 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
 
         // A recycled file still has bytes from its previous use there.
         if (left.Where((value, at) => value != 0 && value != _beforeRejected[at]).Any() && disk.FlipsOf(_rejected.File).Count == 0)
-            throw new ViolationException($"DUR {node} leaves a part of a refused write at {_rejected.Offset} of {_rejected.File} (D7)");
+            throw new ViolationException($"DUR {node} leaves a part of a rejected write at {_rejected.Offset} of {_rejected.File} (D7)");
     }
 
     public void OnSpaceReleased()
     {
-        if (!_mayHaveLeftovers && CountSpares() > 0) throw new ViolationException($"ROOM {node} is short of room, and keeps a segment for later use");
+        if (!_mayHaveLeftovers && CountSpares() > 0) throw new ViolationException($"ROOM {node} is low on disk space, but keeps a segment for reuse");
     }
 
     public void OnSynced(bool isFinished)

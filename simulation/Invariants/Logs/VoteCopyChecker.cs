@@ -45,7 +45,7 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     public void OnSyncEnded(VoteCopy said)
     {
         if (_segmentSyncs > 1 || _covered is not { } covered || (said.Reach, said.Committed) == covered) return;
-        throw new ViolationException($"COPY {node} has synced up to {covered} in the background, and the copy says {said}");
+        throw new ViolationException($"COPY {node} has synced up to {covered} in the background, but the vote copy contains {said}");
     }
 
     /// <summary>Records that the log was closed cleanly, so that nothing is only in memory.</summary>
@@ -57,6 +57,6 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     {
         byte whole = _isInMemory ? VoteCopy.WholeInMemory : VoteCopy.Whole;
         VoteCopy due = _due with { Reach = end ?? said.Reach, Standing = _isRecovering ? _due.Standing : whole };
-        if (said != due) throw new ViolationException($"COPY {node} has synced its log, and the copy says {said}; it is to say {due}");
+        if (said != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {said}; it should contain {due}");
     }
 }

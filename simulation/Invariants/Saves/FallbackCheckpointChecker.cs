@@ -70,7 +70,7 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
             // The node cannot know which pages a corrupted file refers to.
             if (disk.FlipsOf(name).Count > 0) continue;
             if (CheckpointFile.Read(disk, name).Pages.Select(page => page.File).FirstOrDefault(_deletedPages.Contains) is { } deleted)
-                throw new ViolationException($"SPARE {node} keeps {name}, and has deleted its {deleted}");
+                throw new ViolationException($"SPARE {node} keeps {name}, but has deleted its {deleted}");
         }
     }
 
@@ -84,6 +84,6 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
         long freed = _deletedSnapshots.SelectMany(file => CheckpointFile.Read(file).Pages).Except(newest.Pages).Sum(page => page.Bytes)
             + _deletedSnapshots.Where(file => CheckpointFile.Read(file).Pages.Count == 0).Sum(file => file.Length);
         if (freed <= OlderBytesMax(newest, deadBytesMin))
-            throw new ViolationException($"SPARE {node} has room, and keeps no checkpoint before {only}; that has freed only {freed} bytes");
+            throw new ViolationException($"SPARE {node} has free space, but keeps no checkpoint before {only}; that has freed only {freed} bytes");
     }
 }

@@ -39,7 +39,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         List<SurvivingFile> files = disk.Survivors();
         List<SurvivingFile> snapshots = files.FindAll(file => CheckpointFile.IsSnapshot(file.Name) && !IsOutOfReach(file));
         long certain = snapshots.Where(file => file.IsNameCertain).Select(file => CheckpointFile.IndexOf(file.Name)).Append(0).Max();
-        if (certain < snapshotIndex()) throw Lost($"with no snapshot beyond entry {certain}, and its log rests on one up to {snapshotIndex()}");
+        if (certain < snapshotIndex()) throw Lost($"with no snapshot beyond entry {certain}, although its log depends on one up to {snapshotIndex()}");
 
         // A failed sync may have undone the rename of a snapshot that was set aside. That snapshot was already corrupted.
         foreach (SurvivingFile newest in snapshots.Where(file => CheckpointFile.IndexOf(file.Name) >= certain && !CheckpointFile.IsSetAside(file.Inode.Name)))
@@ -71,10 +71,11 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         foreach (NamedPage page in pages.Where(page => !hitPages.Contains(page.Number)))
         {
             IEnumerable<SurvivingFile> left = byName[page.File];
-            if (!left.Any(file => file.IsNameCertain)) throw Lost($"with {snapshot.Name}, and without its {page.File}");
-            if (left.Any(file => !file.Inode.IsDurable() || file.Inode.Length < page.Bytes)) throw Lost($"with {snapshot.Name}, and with a part of its {page.File}");
+            if (!left.Any(file => file.IsNameCertain)) throw Lost($"with {snapshot.Name}, but without its {page.File}");
+            if (left.Any(file => !file.Inode.IsDurable() || file.Inode.Length < page.Bytes))
+                throw Lost($"with {snapshot.Name}, but with only a part of its {page.File}");
         }
     }
 
-    private ViolationException Lost(string how) => new($"CUT a loss of power now could leave {node} {how}");
+    private ViolationException Lost(string how) => new($"CUT a power loss now could leave {node} {how}");
 }

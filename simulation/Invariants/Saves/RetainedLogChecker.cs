@@ -27,6 +27,9 @@ internal sealed class RetainedLogChecker(RaftNode raft, long retainedEntries, Fu
 
         // The limit changes with the size of the snapshot, so a log that is near its limit is not checked.
         if (bytes < raft.LogBytesMax / 8)
-            throw new ViolationException($"SPARE {raft.Id} has room, and keeps {kept} entries that are in {raft.Snapshot}; {retainedEntries} are wanted");
+        {
+            throw new ViolationException(
+                $"SPARE {raft.Id} has free space, but keeps {kept} entries that are in {raft.Snapshot}; it should keep {retainedEntries}");
+        }
     }
 }

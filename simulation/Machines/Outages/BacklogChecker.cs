@@ -29,7 +29,7 @@ internal sealed class BacklogChecker
     /// <param name="tallies">The states of the two services.</param>
     public void Judge(long bytes, ReadOnlySpan<RelayService.Tally> tallies)
     {
-        if (bytes > _bytesMax) throw new ViolationException($"OWN two services keep {bytes} bytes of events, and their bounds explain {_bytesMax} (U14)");
+        if (bytes > _bytesMax) throw new ViolationException($"OWN two services keep {bytes} bytes of events, but their bounds allow only {_bytesMax} (U14)");
         foreach (RelayService.Tally tally in tallies)
         {
             if (tally.Stray != 0) throw new ViolationException($"XO a service that has taken {tally.Taken} parcels applies parcel {tally.Stray} (U14)");

@@ -30,7 +30,7 @@ internal static class BacklogDrainChecker
         while (missing > 0)
         {
             if (!world.RunUntil(world.Queue.Now + patience, HasMoved))
-                return $"LIVE two services do not work their backlog off (U14): [{string.Join<RelayService.Tally>(", ", owed ?? [])}]: {Phases.Describe(world)}";
+                return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", owed ?? [])}]: {Phases.Describe(world)}";
         }
 
         return "";

@@ -22,9 +22,9 @@ internal sealed class CallChecker
         if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
             throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");
         if (result.Outcome == CallOutcome.Unknown && (request is not Question || (term == call.Term && time < call.MadeAt + Patience)))
-            throw Wrong($"the call {result.Key} was made at {call.MadeAt}, and is given up early, at {time}");
+            throw Wrong($"the call {result.Key} was made at {call.MadeAt}, but is given up early, at {time}");
         if (result.Outcome != CallOutcome.Unknown && !outside.HasGiven(call.Id, result.Outcome!.Value, result.Body.Span))
-            throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the outside world has not given for it");
+            throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the external system did not return for it");
     }
 
     /// <param name="context">The entry's context.</param>
@@ -39,7 +39,7 @@ internal sealed class CallChecker
         }
 
         if (!shown.OrderBy(id => id.Key, StringComparer.Ordinal).SequenceEqual(_pending.Values.Select(call => call.Id)))
-            throw Wrong($"the pending calls are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
+            throw Wrong($"the pending calls are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
     }
 
     private static ViolationException Wrong(string what) => new($"{what} (U12)");

@@ -15,6 +15,9 @@ internal static class CallerChecker
         if (AccessRejection.In(model.Outcome.Reply) is not AccessCheckResult.Allowed and var verdict)
             throw new ViolationException($"AUTH a service applies entry {context.Index}; the model says {verdict}");
         if (context.Caller != model.Caller)
-            throw new ViolationException($"AUTH a service is told that entry {context.Index} is from {context.Caller ?? "no user"}; the model says {model.Caller ?? "no user"}");
+        {
+            throw new ViolationException(
+                $"AUTH a service sees that entry {context.Index} is from {context.Caller ?? "no user"}; the model says {model.Caller ?? "no user"}");
+        }
     }
 }

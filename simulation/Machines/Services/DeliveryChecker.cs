@@ -23,9 +23,9 @@ internal sealed class DeliveryChecker
     public void OnGiven(HandlerId handler, StoredEvent given, EventHistory history)
     {
         if (given.Name != handler.Event || !history.Has(given))
-            throw new ViolationException($"OWN the handler {handler} gets {given.Name} {given.Position}, which is no committed event of its type (U11)");
+            throw new ViolationException($"OWN the handler {handler} gets {given.Name} {given.Position}, which is not a committed event of its type (U11)");
         if (history.LastOwed(handler, below: given.Position.Number) is { } earlier && !_handled.Contains((handler, earlier.Position)))
-            throw new ViolationException($"OWN the handler {handler} gets event {given.Position}, and has not handled event {earlier.Position} (U11)");
+            throw new ViolationException($"OWN the handler {handler} gets event {given.Position}, but has not handled event {earlier.Position} (U11)");
     }
 
     public void OnHandled(HandlerId handler, StoredEvent handled) => _handled.Add((handler, handled.Position));

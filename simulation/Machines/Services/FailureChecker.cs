@@ -16,7 +16,8 @@ internal sealed class FailureChecker
     /// <summary>Checks an operator's admin request that retries or drops the command that threw at <paramref name="index"/>.</summary>
     public void OnResolved(long index, object command)
     {
-        if (_kept.RemoveAll(kept => kept.Index == index && kept.Command.Equals(command)) == 0) throw Wrong($"an order finds {command} of entry {index}, which is not kept");
+        if (_kept.RemoveAll(kept => kept.Index == index && kept.Command.Equals(command)) == 0)
+            throw Wrong($"an admin request resolves {command} of entry {index}, which is not kept as a failed command");
     }
 
     public void OnThrown(long index, KeptCommand thrown, object command)
@@ -38,8 +39,9 @@ internal sealed class FailureChecker
         }
 
         long[] indexes = [.. shown.Failed.Select(failed => failed.Index)], expected = [.. _kept.Select(kept => kept.Index)];
-        if (!indexes.SequenceEqual(expected)) throw Wrong($"the failed entries are [{string.Join(' ', indexes)}], and should be [{string.Join(' ', expected)}]");
-        if (shown.DroppedTimers != _dropped) throw Wrong($"{shown.DroppedTimers} failed timers count as dropped, and {_dropped} were");
+        if (!indexes.SequenceEqual(expected))
+            throw Wrong($"the failed entries are [{string.Join(' ', indexes)}], but should be [{string.Join(' ', expected)}]");
+        if (shown.DroppedTimers != _dropped) throw Wrong($"{shown.DroppedTimers} failed timers are counted as dropped, but {_dropped} were dropped");
     }
 
     private static ViolationException Wrong(string what) => new($"{what} (U13)");

@@ -41,6 +41,6 @@ internal sealed class KeyedCallChecker
         if (!isKnown) throw new ViolationException($"the first command with the key {key} is not applied");
         MachineCoverage.Decoded expected = Equals(first.Step.Command, step.Command) ? first.Step
             : new(step.Command, null, nameof(ServiceStatus.KeyReused)) { ReachedHandler = false };
-        if (step != expected) throw new ViolationException($"a repeat of the key {key} comes to {step}, and should come to {expected}");
+        if (step != expected) throw new ViolationException($"a retry with the key {key} results in {step}, but should result in {expected}");
     }
 }

@@ -36,10 +36,10 @@ internal sealed class TimerChecker
         }
 
         if (done is Cancel ? !Equals(step.Reply, cancelled > 0) : done is Several && !Equals(step.Reply, cancelled))
-            throw Wrong($"cancelling the timers of {done} is answered {step.Reply}, and {cancelled} were pending");
+            throw Wrong($"cancelling the timers of {done} returns {step.Reply}, but {cancelled} were pending");
 
         if (shown.Count != _pending.Count || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
-            throw Wrong($"the pending timers are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
+            throw Wrong($"the pending timers are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
     }
 
     private static ViolationException Wrong(string what) => new($"{what} (U10)");

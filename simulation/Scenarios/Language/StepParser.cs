@@ -297,7 +297,7 @@ internal sealed class StepParser(RunPlan plan)
         }
 
         if (verb == AdminRequestVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
-            throw words.Wrong("an order must be join, misjoin, transfer, or promote and remove clauses that name each node once");
+            throw words.Wrong("'order' must be followed by join, misjoin, transfer, or promote and remove clauses that name each node once");
         return new AdminRequestStep(asked, verb, changes, words.For());
     }
 

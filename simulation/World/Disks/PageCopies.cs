@@ -40,5 +40,5 @@ internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
 
     public ReadOnlyMemory<byte> Load(in Row row) => row.TryGetValue(out ReadOnlyMemory<byte> value) || _values.TryGetValue(row.Digest, out value)
         ? value
-        : throw new ViolationException($"PAGE a value of revision {row.ModifyRevision} has left memory, and is in no page");
+        : throw new ViolationException($"PAGE a value of revision {row.ModifyRevision} has left memory, but is in no page");
 }

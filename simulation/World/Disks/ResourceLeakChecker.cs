@@ -23,20 +23,20 @@ internal sealed class ResourceLeakChecker(NodeId node)
 
     public void OnStep(int openFiles, string? deletedAndOpen)
     {
-        if (deletedAndOpen is not null) throw new ViolationException($"LEAK {node} has deleted {deletedAndOpen} and keeps it open, so its room is not free");
+        if (deletedAndOpen is not null) throw new ViolationException($"LEAK {node} has deleted {deletedAndOpen} but keeps it open, so its space is not freed");
         if (openFiles > FilesMax) throw new ViolationException($"LEAK {node} has {openFiles} files open; {FilesMax} are needed at most");
     }
 
     /// <summary>Checks for leaks when no snapshot is being written or received, and the node has received all snapshot results.</summary>
     public void OnIdle()
     {
-        if (States != 0) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not disposed of {States} captured or restored states");
-        if (_buffers.Exists(bytes => bytes.Length > 0)) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not given a buffer back");
+        if (States != 0) throw new ViolationException($"LEAK {node} has no snapshot work, but has not disposed of {States} captured or restored states");
+        if (_buffers.Exists(bytes => bytes.Length > 0)) throw new ViolationException($"LEAK {node} has no snapshot work, but has not released a buffer");
         _buffers.Clear();
     }
 
     public void OnClosed(int openFiles)
     {
-        if (openFiles > 0) throw new ViolationException($"LEAK {node} has closed its log and its snapshots, and has {openFiles} files open");
+        if (openFiles > 0) throw new ViolationException($"LEAK {node} has closed its log and its snapshots, but has {openFiles} files open");
     }
 }

@@ -168,7 +168,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         if (step.Ticket > 0 && plan.Disk.Flush is { } limits && _log.UnsyncedEntries >= limits.BufferedEntriesMax)
             throw new ViolationException($"LIM {node.Id} has acknowledged {_log.UnsyncedEntries} entries that are not synced; fewer than {limits.BufferedEntriesMax} are allowed");
         if (step.Ticket > 0 && (plan.Disk.Flush is null || _log.HasUnsyncedPromise) && _log.IsDirty)
-            throw new ViolationException($"DUR {node.Id} may acknowledge ticket {step.Ticket}, and not everything that was written is synced");
+            throw new ViolationException($"DUR {node.Id} may acknowledge ticket {step.Ticket}, but not everything that was written is synced");
         if (step.Ticket > 0 && _log.IsDirty) world.Contents.Add(Quantity.UnsyncedWrites);
         if (!_log.IsDirty && !step.Refused) faults.EndGroup();
         return step;

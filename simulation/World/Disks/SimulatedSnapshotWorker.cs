@@ -96,7 +96,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         }
         catch (InvalidDataException wrong)
         {
-            throw new ViolationException($"SNAP {node.Id} cannot read a snapshot although its checksums are right: {wrong.Message}");
+            throw new ViolationException($"SNAP {node.Id} cannot read a snapshot although its checksums are valid: {wrong.Message}");
         }
         catch (IOException failure)
         {

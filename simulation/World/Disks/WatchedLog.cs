@@ -113,7 +113,7 @@ internal sealed class WatchedLog(
     private void OnSynced()
     {
         if (_endsWithRecords && disk.IsLastUnsynced(".log"))
-            throw new ViolationException("DUR a sync of the log has returned, and its last segment is not synced");
+            throw new ViolationException("DUR a sync of the log has returned, but its last segment is not synced");
         syncs.OnLogSynced();
         UnsyncedEntries = 0;
         IsDirty = HasUnsyncedPromise = _endsWithRecords = false;

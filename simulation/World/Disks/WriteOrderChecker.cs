@@ -32,7 +32,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     {
         if (write.Recovery == RecoveryReason.None) JudgeEndOfRecovery(write, Waiting.Peek());
         if (write.TruncateFrom is { } from && !Waiting.Any(batch => batch.TruncateFrom == from && batch.RestartsBehind == write.RestartsBehind))
-            throw new ViolationException($"DUR {node} cuts its log at {from} for a snapshot up to {write.RestartsBehind}, and no batch asks for that");
+            throw new ViolationException($"DUR {node} truncates its log at {from} for a snapshot up to {write.RestartsBehind}, but no batch asks for that");
         if (write.DropBefore is not { } drop) return;
         _triedDrop = Math.Max(_triedDrop, drop);
         if (write.TruncateFrom is not null) return;
@@ -40,7 +40,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         {
             if (batch.DropBefore >= drop) return;
             if (batch.EntryCount > 0 && batch.Entries[0].Index < drop)
-                throw new ViolationException($"DUR {node} drops what precedes entry {drop}, and has yet to write entry {batch.Entries[0].Position}");
+                throw new ViolationException($"DUR {node} drops the entries before {drop}, but has yet to write entry {batch.Entries[0].Position}");
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         foreach (PersistBatch batch in Waiting)
         {
             if (batch.DropBefore is { } drop && Math.Min(drop, unwritten) > _triedDrop)
-                throw new ViolationException($"ROOM {node} waits for room, and so does its drop of what precedes entry {drop}");
+                throw new ViolationException($"ROOM {node} waits for disk space, and also delays dropping the entries before {drop}");
             if (batch.TruncateFrom is not null || batch.Fills.Count > 0) return;
             if (batch.EntryCount > 0) unwritten = Math.Min(unwritten, batch.Entries[0].Index);
         }
@@ -62,6 +62,6 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         bool isWithLast = batch.Fills.Count > 0
             ? write.Fills.Count > 0 && write.Fills[^1].Index == batch.Fills[^1].Index
             : batch.EntryCount == 0 || (write.EntryCount > 0 && write.Entries[^1].Index == batch.Entries[^1].Index);
-        if (!isWithLast) throw new ViolationException($"REC {node} writes that its recovery has ended before the entries with which it has");
+        if (!isWithLast) throw new ViolationException($"REC {node} records the end of its recovery before it writes the entries that complete the recovery");
     }
 }

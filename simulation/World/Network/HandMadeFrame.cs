@@ -54,7 +54,7 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
         MessageKind.OrderResponse =>
             Encode(new OrderResponse(IdOf(MessageKind.OrderRequest), (ulong)Number("token"), new OrderAnswer((OrderStatus)Number("answer"), Named))),
         MessageKind.JoinProbe => Encode(new JoinProbe(Id, Has("answers") ? world.Addresses.Of(sender.Position) : null)),
-        _ => throw new InvalidOperationException($"{step.Kind} is no message between nodes"),
+        _ => throw new InvalidOperationException($"{step.Kind} is not a message between nodes"),
     };
 
     private long Number(string field) => step.Numbers.GetValueOrDefault(field);

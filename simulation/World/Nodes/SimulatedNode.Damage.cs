@@ -176,7 +176,7 @@ internal sealed partial class SimulatedNode
             Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled), judge.Harm);
             string damage = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
-            if (repairs > 0) damage = $"{repairs} places to put right; {damage}";
+            if (repairs > 0) damage = $"{repairs} regions to repair; {damage}";
             return (found.Storage.Recovery == RecoveryReason.Damaged ? DiskFinding.Damaged : DiskFinding.Whole, damage);
         }
         catch (StorageDamagedException unusable)
@@ -201,6 +201,6 @@ internal sealed partial class SimulatedNode
         // From the node's point of view a failed read is corruption, so each failed read justifies one report.
         bool isTrue = IsCorrupted && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
         if (!isTrue && ++_readsReported > Faults.FailedReads)
-            throw new ViolationException($"SCRUB {Id} reports damage where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
+            throw new ViolationException($"SCRUB {Id} reports corruption where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
     }
 }

@@ -178,7 +178,7 @@ internal sealed partial class SimulatedNode
         catch (WrongDirectoryException)
         {
             bool isSame = Disk.Shown().SequenceEqual(before.Shown()) && Disk.Shown().All(file => Disk.Peek(file).AsSpan().SequenceEqual(before.Peek(file)));
-            if (!isSame) throw new ViolationException($"IDN {Id} refuses the directory of n{_truth.Owner + 1}, and has changed it");
+            if (!isSame) throw new ViolationException($"IDN {Id} rejects the directory of n{_truth.Owner + 1}, but has changed it");
             throw;
         }
 

@@ -191,7 +191,7 @@ internal sealed partial class SimulatedNode
         {
             ServiceCommand? command = log[index].Term == Running.Raft.Term ? CommandIn(log[index], replica) : null;
             if (command is not (ServiceCommand.Fire or ServiceCommand.EndCall { Outcome: CallOutcome.Unknown })) continue;
-            if (IsHeld) throw new ViolationException($"OWN {Id} is held, and closes a deadline by entry {index} (U10)");
+            if (IsHeld) throw new ViolationException($"OWN {Id} is on hold, but fires a timer or gives up a call with entry {index} (U10)");
             hasFired |= command is ServiceCommand.Fire;
             if (command is not ServiceCommand.EndCall { Id: var id }) continue;
             new CallTimeChecker(service, Running.Raft.TermStartIndex).OnGivenUp(id);

@@ -52,9 +52,9 @@ internal sealed partial class SimulatedNode : IPassPort
         if (_store!.Inner.Store is not KeyValueStore store || Running.IsStoreReleased)
             return Running.Gate.Admits(read.Consistency, Now) && ReadsFromPages(key);
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
-        if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate refuses");
+        if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate rejects");
         store.View().TryGet(key, out KeyValueRecord? shown);
-        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
+        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"READ the gate of {Id} returns a record for {read.Key} that differs from its store");
     }
 
     /// <summary>Returns whether a caller's thread can read a key's value. If it can, the value must be the one that the checkers see.</summary>
@@ -63,9 +63,9 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
         if (Pages is not { } pages) return true;
         if (!pages.TryRead(key, out KeyValueRecord? given))
-            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, and nothing is damaged: {pages.Store.Corruption}");
+            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, although nothing is corrupted: {pages.Store.Corruption}");
         _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
-        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves another value than it has written");
+        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves a value that differs from the one it wrote");
     }
 
     private bool ServesWhileReleased(byte[] key)
@@ -129,7 +129,10 @@ internal sealed partial class SimulatedNode : IPassPort
         Home.Times.Look(this, began);
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
-            throw new ViolationException($"LIVE {Id} lets its election timeout pass, and may be the only node that can be elected; the members are {Running.Raft.Membership}");
+        {
+            throw new ViolationException(
+                $"LIVE {Id} lets its election timeout pass, although it may be the only node that can be elected; the members are {Running.Raft.Membership}");
+        }
         if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
         _isInPass = false;
         _isDropDue = false;

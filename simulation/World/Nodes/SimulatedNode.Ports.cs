@@ -114,7 +114,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnDamagedFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
-        if (frame.Status == FrameStatus.Frame) throw new ViolationException($"WIRE {Id} took a damaged frame of {_world.IdOf(from)} for a good one");
+        if (frame.Status == FrameStatus.Frame) throw new ViolationException($"WIRE {Id} accepted a corrupted frame of {_world.IdOf(from)} as valid");
     }
 
     public void OnRequest(long number, Request request)
@@ -261,7 +261,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
         if (saved.IsCheckpoint) _world.Contents.OnCheckpoint(Pages!.Store.Engine.Keys.Rows);
         if (IsDiskAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
-            throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
+            throw new ViolationException($"SNAP {Id} has free space, but keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
     }
@@ -350,9 +350,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         DurableShadow disk = Home.Checker.DiskOf(Position);
         RaftLog log = Running.Raft.Log;
         if (disk.FindDropped(batch, log) is { } dropped)
-            throw new ViolationException($"PRM {Id} restarts its log after {log.Base}, which it has, and drops what follows up to {dropped}");
+            throw new ViolationException($"PRM {Id} restarts its log after {log.Base}, which it has, and drops the following entries up to {dropped}");
         if (batch.TruncateFrom <= log.Base.Index && batch.RestartsBehind == 0)
-            throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, and does not write down that it rests on one");
+            throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, but does not record that the log depends on a snapshot");
         disk.OnSubmitted(batch, log);
         _retainedLog?.OnSubmitted(batch, () => Branch);
         if (batch.DropBefore is not null) _dropTicket = batch.Ticket;
@@ -387,7 +387,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INetwork.Send(NodeId target, ReadOnlySpan<byte> frame)
     {
-        if (FrameFormat.KindOf(frame) == MessageKind.HeartbeatResponse) throw new ViolationException($"LIM {Id} answers a heartbeat behind what else it sends");
+        if (FrameFormat.KindOf(frame) == MessageKind.HeartbeatResponse)
+            throw new ViolationException($"LIM {Id} queues a heartbeat response after its other messages");
         Send(target, frame, isAhead: false);
     }
 
@@ -508,7 +509,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 Home.Memberships.OnAsked(Position, [.. proposed.Changes]);
                 break;
             case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:
-                throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is no witness");
+                throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is not a witness");
             case WitnessEvent { Stage: WitnessStage.Ahead }:
                 _saidWitnessIsAheadAt = _world.Queue.Now;
                 break;
@@ -520,7 +521,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 OnHalted(halted);
                 break;
             case PagesDamaged { Damage: { } damage } when !MayMeetDamage:
-                throw new ViolationException($"PAGE {Id} reports damage where there is none: {damage}");
+                throw new ViolationException($"PAGE {Id} reports corruption where there is none: {damage}");
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;
@@ -574,7 +575,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (_pumpScheduled) return;
         if (Running.AppliedIndex < Running.Raft.CommitIndex && !Running.WaitsForValues)
             throw new ViolationException($"LIVE {Id} sleeps at applied index {Running.AppliedIndex}, with {Running.Raft.CommitIndex} entries committed");
-        if (!Running.Raft.Effects.IsEmpty) throw new ViolationException($"LIVE {Id} sleeps with something decided that has not been carried out");
+        if (!Running.Raft.Effects.IsEmpty) throw new ViolationException($"LIVE {Id} sleeps with pending effects that have not been executed");
     }
 
     private void CountEffect()

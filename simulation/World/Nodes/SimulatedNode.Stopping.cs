@@ -88,7 +88,8 @@ internal sealed partial class SimulatedNode : IStopView
             throw new ViolationException($"STOP {Id} has taken {(Now - _stopBegan).TotalMilliseconds} ms to stop; {longest.TotalMilliseconds} are allowed");
 
         bool isInOrder = !Running.IsStorageFull && _worker.HasNotedEnd;
-        if (!Running.IsStorageFull && Durable.IsWriting) throw new ViolationException($"STOP {Id} has had room, and has not written all that was submitted");
+        if (!Running.IsStorageFull && Durable.IsWriting)
+            throw new ViolationException($"STOP {Id} had free space, but has not written everything that was submitted");
         if (isInOrder) _world.Contents.Add(Quantity.StopNotes);
         if (_ledAtStop && Running.Raft is { IsLeader: false, Leader.IsNone: false }) _world.Contents.Add(Quantity.StopHandOvers);
         CloseFiles(isInOrder);
@@ -101,7 +102,7 @@ internal sealed partial class SimulatedNode : IStopView
     private void JudgeStart(NodeRecovery recovery, bool wasAsStopped)
     {
         if (wasAsStopped && !IsCorrupted && recovery.Storage.TornBytes > 0)
-            throw new ViolationException($"STOP {Id} has stopped in order, and finds {recovery.Storage.TornBytes} bytes that are torn");
+            throw new ViolationException($"STOP {Id} has shut down cleanly, but finds {recovery.Storage.TornBytes} torn bytes");
         _logBytesAtStop = null;
     }
 

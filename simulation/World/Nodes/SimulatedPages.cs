@@ -53,7 +53,8 @@ internal sealed class SimulatedPages : IPageReads
     {
         WasLastReadHit = _hit.Contains(page);
         if (IsOnLoop) throw new ViolationException($"PAGE {_node} reads a page on its loop");
-        if (HasStarted && !_hit.Contains(page) && !_disk.Shown().Contains(PageName.Of(page))) throw new ViolationException($"PAGE {_node} has deleted page {page}, and a reader needs it");
+        if (HasStarted && !_hit.Contains(page) && !_disk.Shown().Contains(PageName.Of(page)))
+            throw new ViolationException($"PAGE {_node} has deleted page {page}, but a reader needs it");
         return _isFaultless ? Copies.Read(page, offset, bytes) : _reads.Read(page, offset, bytes);
     }
 
@@ -111,10 +112,11 @@ internal sealed class SimulatedPages : IPageReads
     public string FindLeftovers(bool isLeader, int images)
     {
         HashSet<long> needed = [.. Store.Volume.Pages.Select(page => page.Number), .. new Oracle.NamedPages(_disk).All];
-        if (PageCopies.In(_disk).FirstOrDefault(page => !needed.Contains(page)) is > 0 and var unneeded) return $"keeps page {unneeded}, which neither its state nor a checkpoint names";
+        if (PageCopies.In(_disk).FirstOrDefault(page => !needed.Contains(page)) is > 0 and var unneeded)
+            return $"keeps page {unneeded}, which neither its state nor a checkpoint references";
         ILookup<bool, string> isImage = _disk.Shown().Where(PageName.IsScratch).ToLookup(name => name.Contains("image", StringComparison.Ordinal));
         if (isImage[true].Count() > images) return $"keeps {string.Join(", ", isImage[true])} for {images} images of its state machines";
-        return !isLeader && isImage[false].FirstOrDefault() is { } scratch ? $"keeps {scratch}, and does not lead" : "";
+        return !isLeader && isImage[false].FirstOrDefault() is { } scratch ? $"keeps {scratch}, although it is not the leader" : "";
     }
 
     private static IEnumerable<(long Offset, long Length)> StoredIn(Page page) => Enumerable.Range(0, page.Slots).Where(page.IsAlive)

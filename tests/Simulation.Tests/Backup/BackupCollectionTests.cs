@@ -25,7 +25,7 @@ public sealed class BackupCollectionTests
         Take();
         Assert.Equal(1, Shelf[0].Last.Index);
         _stage[2].Disk.Erase();
-        Red("BAK", "and is not saved", Take);
+        Red("BAK", "but its backup fails", Take);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class BackupCollectionTests
         _stage[2].Durable.OnRecovered(N2, found);
         found.Log.TruncateFrom(last + 1);
         _stage[2].Durable.OnRecovered(N2, found with { Storage = found.Storage with { Recovery = RecoveryReason.Damaged } });
-        Red("BAK", "has not got back what it has lost", Take);
+        Red("BAK", "has not recovered the data that it lost", Take);
     }
 
     private void Take() => Shelf.Take(_stage[2], isOfDirectory: true);

@@ -30,7 +30,7 @@ public sealed class RestoreCheckerTests
     public void A_truncated_backup_fails() => Fails(_backup with { Bytes = _backup.Bytes[..^1] }, "does not verify");
 
     [Fact]
-    public void A_backup_that_ends_at_the_wrong_index_fails() => Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1)] }, "says that it ends at");
+    public void A_backup_that_ends_at_the_wrong_index_fails() => Fails(_backup with { Entries = [.. _backup.Entries.SkipLast(1)] }, "reports that it ends at");
 
     [Fact]
     public void A_backup_with_a_value_that_differs_from_the_model_fails()

@@ -20,7 +20,7 @@ public sealed class RestoredClusterTests
     public void A_restored_node_starts_with_the_backup()
     {
         RestoredCluster cluster = Restore(Backup, nodes: 1);
-        Red("BAK", "n2 is restored, and does not start with the backup", () => cluster.StartRestored(1));
+        Red("BAK", "n2 is restored, but does not start with the backup", () => cluster.StartRestored(1));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class RestoredClusterTests
         // The records stay the same, so the model of the store does not detect the change.
         Entry[] entries = [.. Backup.Entries];
         entries[1] = new Entry(entries[1].Position, entries[1].Kind, "another proposal"u8.ToArray());
-        Red("BAK", "has another state or other sessions than the entries give", () => Restore(Backup with { Entries = entries }, nodes: 1));
+        Red("BAK", "its state or sessions differ from those that the entries produce", () => Restore(Backup with { Entries = entries }, nodes: 1));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class RestoredClusterTests
 
         // A directory of the new cluster accepts entries, which a directory of the old cluster must not do.
         wrong.Form();
-        Red("BAK", "and takes entries of the new one", () => wrong.Meet(2, wrong.TakeDirectory(2)));
+        Red("BAK", "but accepts entries of the new one", () => wrong.Meet(2, wrong.TakeDirectory(2)));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class RestoredClusterTests
 
         Verify(Backup);
         Red("BAK", "does not verify", () => Verify(Backup with { Bytes = [.. Backup.Bytes, 0] }));
-        Red("BAK", "says that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
+        Red("BAK", "reports that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
     }
 
     /// <summary>The intact backup stands in for a corrupted one that neither verification nor the restore detects.</summary>

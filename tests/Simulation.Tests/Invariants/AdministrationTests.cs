@@ -26,7 +26,7 @@ public sealed class AdministrationTests
 
         Answer(0, 7, OrderStatus.Confirming);
         Answer(7, 8, OrderStatus.Confirming);
-        Red("OPR", "for no valid token", () => Answer(7, 9, OrderStatus.Confirming));
+        Red("OPR", "without a valid token", () => Answer(7, 9, OrderStatus.Confirming));
         Red("OPR", "before a quorum", () => Answer(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
     }
 
@@ -59,7 +59,7 @@ public sealed class AdministrationTests
         checker.OnGiven(new PendingOrder(order, Ms(100)));
         checker.OnPass(Ms(100));
         Red("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
-        Red("OPR", "without an order", () => checker.OnSent(N1, new OrderRequest(1, 0, order), default));
+        Red("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, order), default));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class AdministrationTests
         var checker = new RouteChecker(stage.Raft(1), stage.Options, () => routes);
         checker.OnSent(new(4));
         checker.OnPass(default);
-        Red("OPR", "looks at 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 100));
+        Red("OPR", "uses the addresses 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 100));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class ArchiveCheckerTests
     public void A_node_must_not_claim_more_than_the_archive_has()
     {
         _stage.Node(2).Archive!.Writer.Progress.RestorableIndex += 5;
-        Red("ARC", "which the archive has never been able to", () => Checker.AfterPass(_stage[2]));
+        Red("ARC", "the archive has never been able to restore it", () => Checker.AfterPass(_stage[2]));
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ElectionConductTests
         CampaignChecker checker = Campaigns();
         checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         checker.OnPass(Follower, Now + Ms(400));
-        Red("WAIT", "still takes it for its leader", () => checker.OnPass(Follower, Now + Ms(1000)));
+        Red("WAIT", "still considers it the leader", () => checker.OnPass(Follower, Now + Ms(1000)));
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class ElectionConductTests
     {
         RoleState before = Follower with { Term = 0 };
         Campaigns().OnFrame(_stage.From(3, new StaleTerm(1)), before, Now);
-        Red("TERM", "which is no reason", () => Campaigns().OnFrame(_stage.From(3, new PreVoteRequest(1, First)), before, Now));
+        Red("TERM", "which does not justify that", () => Campaigns().OnFrame(_stage.From(3, new PreVoteRequest(1, First)), before, Now));
         Red("TERM", "without the pre-votes", () => Campaigns().OnPass(before, Now));
     }
 
@@ -57,7 +57,7 @@ public sealed class ElectionConductTests
         Answer("no", after: 99);
         Answer(null, after: 100);
         Red("TERM", "disturbs a leader", () => Answer(null, after: 99));
-        Red("WAIT", "without a reason", () => Answer("no", after: 100));
+        Red("WAIT", "without a valid reason", () => Answer("no", after: 100));
         Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, told: null, Now + Ms(100)));
     }
 
@@ -66,7 +66,7 @@ public sealed class ElectionConductTests
     {
         (LeadershipChecker checker, RoleState led) = Reign();
         _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
-        Red("TERM", "although a quorum answers it", () => checker.OnPass(led, Ms(10)));
+        Red("TERM", "although a quorum responds to it", () => checker.OnPass(led, Ms(10)));
         checker.OnPass(led, Ms(100));
         _disk.OnSubmitted(ticket: 1, Ms(-100));
         checker.OnPass(led, Ms(10));
@@ -77,9 +77,9 @@ public sealed class ElectionConductTests
     {
         (LeadershipChecker checker, RoleState led) = Reign();
         checker.OnPass(led, Ms(400));
-        Red("WAIT", "goes on leading", () => checker.OnPass(led, Ms(1000)));
+        Red("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        Red("TERM", "no one has lately asked", () => checker.OnPass(led, Ms(1)));
+        Red("TERM", "there was no recent request", () => checker.OnPass(led, Ms(1)));
         checker.HasOrder = true;
         checker.OnPass(led, Ms(1));
     }

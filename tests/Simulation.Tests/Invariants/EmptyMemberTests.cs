@@ -30,7 +30,7 @@ public sealed class EmptyMemberTests
     public void An_empty_member_that_does_not_regain_its_vote_is_detected()
     {
         Assert.Empty(Find(Wiped));
-        Red("LIVE", "not replaced by itself", Find($"{Wiped}; drop n1>n3 AppendRequest"));
+        Red("LIVE", "not replaced automatically", Find($"{Wiped}; drop n1>n3 AppendRequest"));
 
         static string Find(string lines)
         {

@@ -17,8 +17,8 @@ public sealed class LevelCheckerTests
     public void An_entry_must_have_the_feature_level_in_effect()
     {
         Append(new Stage(), First);
-        Red("LVL", "behind an entry of level 0.1", () => Append(new Stage(), Second));
-        Red("LVL", "behind an entry of level 0.8", () => Append(Upgraded(), First));
+        Red("LVL", "after an entry of level 0.1", () => Append(new Stage(), Second));
+        Red("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class LevelCheckerTests
     {
         Append(new Stage(), Second, namesMembers: true);
         Red("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
-        Red("LVL", "behind an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
+        Red("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class LevelCheckerTests
         Red("LVL", "writes a snapshot of level 0.1", () => stage.World.Levels.OnSaving(N1, capture));
         byte[] header = new byte[SnapshotFormat.HeaderBytes];
         SnapshotFormat.WriteHeader(header, last.Position, First);
-        Red("LVL", "a backup says", () => LevelChecker.JudgeBackup(header, last));
+        Red("LVL", "a backup declares", () => LevelChecker.JudgeBackup(header, last));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class LevelCheckerTests
     {
         Stage stage = Upgraded();
         Red("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));
-        Red("LVL", "which is not so", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
+        Red("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
     }
 
     private static Stage Upgraded() => new("upgrade n1; wait 50ms");

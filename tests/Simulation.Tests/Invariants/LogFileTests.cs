@@ -51,7 +51,7 @@ public sealed class LogFileTests : IDisposable
         checker.OnWritten(_batch);
         checker.OnSynced(Copy, Copy.Reach);
         Red("COPY", "Committed = 1", () => checker.OnSynced(Copy with { Committed = 1 }, Copy.Reach));
-        Red("COPY", "it is to say", () => checker.OnSynced(Copy, Copy.Reach + 48));
+        Red("COPY", "it should contain", () => checker.OnSynced(Copy, Copy.Reach + 48));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class LogFileTests : IDisposable
         var work = new LogWork(_log, new LogWorkOptions(), TimeSpan.Zero);
         var checker = new GroupCommitChecker(N1, Plan, () => 0);
         checker.OnSubmitted(_batch);
-        Red("DUR", "is done with batches", () => checker.EndStep(work));
+        Red("DUR", "has completed batches", () => checker.EndStep(work));
         checker.OnWritten(_batch);
         checker.EndStep(work);
     }
@@ -85,7 +85,7 @@ public sealed class LogFileTests : IDisposable
         judge.OnStarted(found, Truth);
         Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
         Red("ROT", "8 torn bytes", () => judge.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
-        Red("ROT", "for committed", () => judge.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
+        Red("ROT", "entries committed", () => judge.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
     }
 
     private static NodeRecovery Start(SimulatedDisk disk)

@@ -23,7 +23,7 @@ public sealed class LogTests
         var stage = new Stage("drop n1>n3 AppendRequest; propose n1; wait 9ms");
         SafetyChecker checker = stage.World.Checker;
         void Elect(int node, long term) => checker.OnRoleChange(stage.Node(node), new RoleChange(Role.Candidate, Role.Leader, term, stage[node].Id));
-        Red("ES", "led twice", () => Elect(2, term: 1));
+        Red("ES", "has two leaders", () => Elect(2, term: 1));
         Elect(2, term: 2);
         Red("LC", "n3 leads term 3 without", () => Elect(3, term: 3));
         checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1)));
@@ -53,7 +53,7 @@ public sealed class LogTests
         Start(Found(stage, 1, 1));
         Start(Found(stage, 1, 1, 1));
         Red("DUR", "lost entry 1:2", () => Start(Found(stage, 1)));
-        Red("ORD", "no prefix", () => Start(Found(stage, 1, 1, 1, 1)));
+        Red("ORD", "not a prefix", () => Start(Found(stage, 1, 1, 1, 1)));
         Red("DUR", "forgot its hard state", () => Start(Found(stage, 1, 1) with { HardState = default }));
     }
 
@@ -76,7 +76,7 @@ public sealed class LogTests
         var stage = new Stage("propose n1; wait 9ms; isolate n2; crash n2 losing what was not synced for 1ms; wait 9ms", "mem-first yes");
         void Tell(RecoveryStage told, RaftLog log) =>
             stage.World.Recoveries.OnRecovery(1, N2, stage[2].Identity, log, new RecoveryEvent(told, RecoveryReason.UnsyncedLost, log.Last, log.Last));
-        Red("REC", "and lacks", () => Tell(RecoveryStage.Ended, stage.Raft(2).Log));
+        Red("REC", "but lacks", () => Tell(RecoveryStage.Ended, stage.Raft(2).Log));
         Tell(RecoveryStage.Ended, stage.Raft(1).Log);
         Red("REC", "a majority of the voters has lost nothing", () => Tell(RecoveryStage.LossAccepted, stage.Raft(2).Log));
     }

@@ -41,7 +41,7 @@ public sealed class MemberTests
         var stage = new Stage("wipe n3 for 1ms; until n3 replaced");
         DirectoryChecker checker = stage.World.Directories;
         checker.OnServed(stage[2]);
-        Red("IDN", "has been told", () => checker.OnServed(stage[3]));
+        Red("IDN", "has been notified", () => checker.OnServed(stage[3]));
         checker.OnTaken(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, reason: null);
         Red("IDN", "goes from term 0 to 1", () => checker.OnTaken(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, "is wiped"));
         checker.OnVote(N2, N1, term: 1);
@@ -68,7 +68,7 @@ public sealed class MemberTests
         AdminRequestChecker checker = stage.World.Orders;
         MemberOrder order = MemberOrder.Change([], [N3]);
         var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], order, stage.Raft(1).Membership);
-        Red("OPR", "which is over", () => checker.OnProposed(stage[1], term: 1, proposed));
+        Red("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
         stage[2].SubmitOrder(order, Ms(1000));
         checker.OnProposed(stage[1], term: 1, proposed);
         Red("OPR", "the members were", () => _ = new Stage("drop n2>n1 OrderRequest; order n2 remove n3; wait 1ms; send n1>n2 OrderResponse answer Done; wait 1ms"));
@@ -81,6 +81,6 @@ public sealed class MemberTests
         var proposed = new ChangeProposed(
             [new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], MemberOrder.Change([], [N3]), stage.Raft(1).Membership);
         stage.World.Orders.OnProposed(stage[1], term: 1, proposed);
-        Red("OPR", "which is over", () => stage.World.Orders.OnProposed(stage[2], stage.Raft(2).Term, proposed));
+        Red("OPR", "which has already ended", () => stage.World.Orders.OnProposed(stage[2], stage.Raft(2).Term, proposed));
     }
 }

@@ -17,7 +17,7 @@ public sealed class PreferenceTests
         var stage = new Stage();
         var checker = new PreferenceChecker(stage.Node(1), new NodeOptions { Raft = stage.Options, PreferredLeaders = [N2, new NodeId(9)] });
         TimeSpan now = TimeSpan.Zero;
-        Red("PREF", "against its list", () => Move(N3));
+        Red("PREF", "contrary to its list", () => Move(N3));
         Red("PREF", "which cannot lead", () => Move(new NodeId(9)));
         Red("PREF", "which is silent", () => Move(N2));
         Respond(timeouts: 1);

@@ -23,7 +23,7 @@ public sealed class PromiseTests
         Send(Frame(new VoteResponse(1, Granted: true, stage[1].Identity)));
         Red("PRM", "acknowledges entries up to", () => Send(Frame(new AppendAccepted(1, new LogPosition(1, 2), 0))));
         Red("PRM", "votes for n1 in term 2", () => Send(Frame(new VoteResponse(2, Granted: true, stage[1].Identity))));
-        Red("ES", "has voted for", () => Send(Frame(new VoteResponse(1, Granted: true, stage[3].Identity))));
+        Red("ES", "has already voted for", () => Send(Frame(new VoteResponse(1, Granted: true, stage[3].Identity))));
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class PromiseTests
         ReplicationProgressChecker checker = stage.World.Accounts;
         checker.Check(0, stage.Node(1));
         stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
-        Red("ACC", "takes n2 to have 2 entries", () => checker.Check(0, stage.Node(1)));
+        Red("ACC", "wrongly assumes that n2 has 2 entries", () => checker.Check(0, stage.Node(1)));
         Red("ACC", "its disk does not have", () => checker.Check(1, stage.Node(3)));
     }
 
@@ -43,7 +43,7 @@ public sealed class PromiseTests
         var stage = new Stage("isolate n1; propose n1 x3");
         stage.World.Limits.Look(stage.Node(1));
         var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 1 } });
-        Red("LIM", "3 requests to write wait", () => strict.Look(stage.Node(1)));
+        Red("LIM", "3 write requests are pending", () => strict.Look(stage.Node(1)));
         strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000)]);
         Red("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));
     }
@@ -56,7 +56,7 @@ public sealed class PromiseTests
         void Pass(TimeSpan now) => checker.OnPass(0, stage.Node(1), appliedBefore: 1, now);
         for (int i = 0; i < 3; i++) Pass(stage[1].Now);
         Pass(TimeSpan.MaxValue);
-        Red("SPIN", "again and again", () => Pass(TimeSpan.MaxValue));
+        Red("SPIN", "repeatedly runs passes", () => Pass(TimeSpan.MaxValue));
         Assert.Empty(checker.FindBusy(Ms(100)));
         for (int i = 0; i < 1000; i++) checker.OnFrame(1);
         Red("REST", "n2 has sent 1000 frames", checker.FindBusy(Ms(100)));
@@ -92,9 +92,9 @@ public sealed class PromiseTests
         Red("WIT", "before any server has it", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
         stage[1].Propose(1);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(9), () => stage.Raft(1).DurableIndex == 2);
-        Red("WIT", "does not say that it relies", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
+        Red("WIT", "does not report that it relies", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
         WitnessChecker.OnAppended(stage[3], BatchOf(EntryAt(1, 2, EntryKind.Omitted)));
-        Red("WIT", "is no witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
+        Red("WIT", "is not a witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class PromiseTests
         var chunk = new SnapshotChunk(1, new SnapshotId(new LogPosition(1, 1), 2, 0), 0);
         checker.OnCorrupting(N1, File, [1, 2]);
         for (int i = 0; i < 9; i++) checker.JudgeChunk(N1, chunk, [1, 2]);
-        Red("SCRUB", "not what was written", () => checker.JudgeChunk(N1, chunk, [1, 3]));
+        Red("SCRUB", "differ from what was written", () => checker.JudgeChunk(N1, chunk, [1, 3]));
         CorruptedSnapshotChecker.JudgeFind(N1, [File], [File]);
         Red("SCRUB", "has no other", () => CorruptedSnapshotChecker.JudgeFind(N1, [File], []));
     }
@@ -116,7 +116,7 @@ public sealed class PromiseTests
         var checker = new WriteOrderChecker(N1, () => 2);
         checker.OnSubmitted(BatchOf(EntryAt(1, 5)));
         checker.OnSubmitted(new PersistBatch { DropBefore = 6 });
-        Red("ROOM", "waits for room", checker.OnRejected);
+        Red("ROOM", "waits for disk space", checker.OnRejected);
         checker.OnWrite(new PersistBatch { DropBefore = 5 });
         checker.OnRejected();
         Red("DUR", "has yet to write", () => checker.OnWrite(new PersistBatch { DropBefore = 6 }));

@@ -19,7 +19,7 @@ public sealed class QuotaCheckerTests
     {
         ModelState beyond = Full.Put("s/b", "", lease: 0);
         QuotaChecker.OnCommitted(beyond, _ => beyond);
-        Red("QUOTA", "the use is 2", () => QuotaChecker.OnCommitted(beyond, _ => Full));
+        Red("QUOTA", "the usage is 2", () => QuotaChecker.OnCommitted(beyond, _ => Full));
     }
 
     [Fact]

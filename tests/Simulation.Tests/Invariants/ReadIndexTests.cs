@@ -98,7 +98,7 @@ public sealed class ReadIndexTests
         Red("RIDX", "drops such a request", () => Endorse(term: 1));
         checker.BeforeFrame(_stage.From(1, new Heartbeat(1, 5, 0)));
         Endorse(term: 1);
-        Red("RIDX", "which it is not", () => Endorse(term: 2));
+        Red("RIDX", "not its own term and identity", () => Endorse(term: 2));
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class ReportConductTests
         Red("TOLD", "does not follow", () => checker.OnEvent(follows));
         Red("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1)));
         checker.OnEvent(new RecoveryEvent(RecoveryStage.Began, RecoveryReason.Damaged, default, default));
-        Red("TOLD", "whether it recovers", checker.OnPass);
+        Red("TOLD", "whether it is recovering", checker.OnPass);
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class ReportConductTests
         var notice = new IdentityNotice(1, NodeIdentity.None, Incarnation.None, new LogPosition(1, 1));
         ClaimChecker.OnEvent(stage.World, stage[1], Blame(N3));
         ClaimChecker.OnNotice(stage.Raft(1), stage[3], notice);
-        Red("TOLD", "nothing of the kind", () => ClaimChecker.OnEvent(stage.World, stage[1], Blame(N2)));
-        Red("TOLD", "that it is no member", () => ClaimChecker.OnNotice(stage.Raft(1), stage[2], notice));
+        Red("TOLD", "no such thing has happened", () => ClaimChecker.OnEvent(stage.World, stage[1], Blame(N2)));
+        Red("TOLD", "that it is not a member", () => ClaimChecker.OnNotice(stage.Raft(1), stage[2], notice));
     }
 
     [Fact]
@@ -48,6 +48,6 @@ public sealed class ReportConductTests
         var checker = new NodeBehaviorChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);
         checker.OnInput(stage[2].Now);
         stage.Raft(2).OnStaleTerm(N3, new StaleTerm(2), stage[2].Now);
-        Red("TERM", "by neither", () => checker.OnInput(stage[2].Now));
+        Red("TERM", "without a frame or a timeout", () => checker.OnInput(stage[2].Now));
     }
 }

@@ -37,7 +37,7 @@ public sealed class RequestConductTests
         TimeSpan timeout = _stage.Plan.Node.ForwardTimeout;
         checker.OnRead(1, ReadConsistency.Linearizable);
         Wait(TimeSpan.Zero, timeout * 2);
-        Red("WAIT", "whose time is long over", () => Wait(timeout * 2, timeout * 50));
+        Red("WAIT", "whose deadline has long passed", () => Wait(timeout * 2, timeout * 50));
         checker.OnAnswered(1);
         checker.OnPass(timeout * 50);
     }
@@ -51,7 +51,7 @@ public sealed class RequestConductTests
         checker.OnSent(N1, question);
         foreach (NodeId peer in (NodeId[])[N1, N3]) checker.OnHeard(peer, question with { Step = RecoveryStep.Answer });
         checker.OnConcluded(told);
-        Red("REC", "without leader and damage", () => checker.OnConcluded(told with { Stage = RecoveryStage.LossAccepted }));
+        Red("REC", "has no leader and no corruption", () => checker.OnConcluded(told with { Stage = RecoveryStage.LossAccepted }));
         checker.OnSent(N1, question with { Id = 99 });
         Red("REC", "that a majority is recovering", () => checker.OnConcluded(told));
     }
@@ -93,6 +93,6 @@ public sealed class RequestConductTests
         }
 
         Judge(version: 2);
-        Red("SNAP", "is malformed or refused", () => Judge(version: 0));
+        Red("SNAP", "is malformed or rejected", () => Judge(version: 0));
     }
 }

@@ -21,7 +21,7 @@ public sealed class SaveCheckerTests
     [Theory]
     [InlineData("sync the page, sync the directory", null)]
     [InlineData("sync the page", "without its")]
-    [InlineData("sync the directory", "with a part of its")]
+    [InlineData("sync the directory", "with only a part of its")]
     public void A_page_is_durable_before_its_checkpoint_gets_its_name(string syncs, string? lost)
     {
         SimulatedDisk saved = new Stage(Saved, "pages 128")[1].Disk;
@@ -46,7 +46,7 @@ public sealed class SaveCheckerTests
         node.Disk.Delete(checkpoints[0]);
         node.Faults.Cuts!.Judge();
         node.Disk.Delete(checkpoints[1]);
-        Red("CUT", "its log rests on", node.Faults.Cuts.Judge);
+        Red("CUT", "its log depends on", node.Faults.Cuts.Judge);
     }
 
     [Fact]

@@ -82,7 +82,7 @@ public sealed class StartupCheckerTests : IDisposable
         Noticed("does not start", () => Judge.OnRejected(""));
         _disk.FlipBit("identity", 512, 0);
         Judge.OnRejected("");
-        Noticed("cannot know whose it is", () => Judge.OnStarted(Start(), Owed, Truth));
+        Noticed("whose owner it cannot know", () => Judge.OnStarted(Start(), Owed, Truth));
     }
 
     [Fact]

@@ -19,13 +19,13 @@ public sealed class StateTests
         DivergenceChecker checker = sound.World.Divergence;
         checker.JudgeEnd(sound.World);
         Red("DIG", "nothing has gone wrong", () => checker.OnDigestMismatch(sound[2]));
-        Red("DIG", "its state is right", () => checker.OnStopped(sound[2], "it differs"));
+        Red("DIG", "its state is correct", () => checker.OnStopped(sound[2], "it differs"));
 
         var wrong = new Stage("corrupt n2; c0 put x 1; wait 50ms");
         checker = wrong.World.Divergence;
         checker.OnDigestMismatch(wrong[2]);
         checker.OnStopped(wrong[2], "it differs");
-        Red("DIG", "n2 goes on with a state that is wrong", () => checker.JudgeEnd(wrong.World));
+        Red("DIG", "n2 continues with a diverged state", () => checker.JudgeEnd(wrong.World));
     }
 
     [Fact]

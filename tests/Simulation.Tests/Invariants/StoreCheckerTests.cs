@@ -94,7 +94,7 @@ public sealed class StoreCheckerTests
     public void The_request_limits_must_allow_every_command_that_the_store_accepts()
     {
         RequestLimitsChecker.OnAccepted("one", new StoreCommand.Revoke(7));
-        Red("TXN", "limits refuse", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
+        Red("TXN", "limits reject", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
     }
 
     [Fact]

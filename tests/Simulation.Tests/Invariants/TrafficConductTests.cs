@@ -34,7 +34,7 @@ public sealed class TrafficConductTests
         Send();
         _peers.OnFrame(_stage.From(2, new AppendAccepted(1, Snapshot.Last, 0)), Now);
         Red("COST", "has acknowledged 5", Send);
-        Red("COST", "although its log goes on", () => _traffic.OnSnapshotRead(new SnapshotRequest.Read(N2, 1, Snapshot, 0, 10)));
+        Red("COST", "although its log continues", () => _traffic.OnSnapshotRead(new SnapshotRequest.Read(N2, 1, Snapshot, 0, 10)));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class TrafficConductTests
         void GoOn(long offset) =>
             new ResumeChecker(N3, stage[3].Disk).OnResult(new SnapshotResult.Stored(stage.Raft(1).Snapshot, offset), [stage[1].Disk]);
         GoOn(offset: 36);
-        Red("COST", "has started with 36 sound bytes", () => GoOn(offset: 0));
+        Red("COST", "has started with 36 intact bytes", () => GoOn(offset: 0));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class TrafficConductTests
         checker.OnSave(isOwn: true, Now);
         Red("COST", "while it writes one", () => checker.OnSave(isOwn: true, Now));
         checker.OnResult(new SnapshotResult.NotSaved(), Now);
-        Red("COST", "at once", () => checker.OnSave(isOwn: true, Now + Ms(1)));
+        Red("COST", "retries immediately", () => checker.OnSave(isOwn: true, Now + Ms(1)));
         checker.OnSave(isOwn: true, Now + Ms(50));
     }
 

@@ -35,7 +35,7 @@ public sealed class ViewCheckerTests
     }
 
     [Fact]
-    public void A_read_may_fail_only_because_of_an_injected_fault() => Red("VIEW", "no fault has struck", () => Checker().OnFailed("damaged", hasMetFault: false));
+    public void A_read_may_fail_only_because_of_an_injected_fault() => Red("VIEW", "no fault has affected", () => Checker().OnFailed("damaged", hasMetFault: false));
 
     [Fact]
     public void Within_the_limits_readers_outlast_compactions()

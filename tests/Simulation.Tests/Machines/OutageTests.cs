@@ -49,7 +49,7 @@ public sealed class OutageTests
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(ExternalSystemOutage.Draw(plan, chance: 1).From + Ms(500));
-        Red("LIVE", "do not work their backlog off", BacklogDrainChecker.FindBacklog(world, Ms(100)));
+        Red("LIVE", "do not drain their backlog", BacklogDrainChecker.FindBacklog(world, Ms(100)));
         world.Settle();
         Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));
     }

@@ -65,9 +65,9 @@ public sealed class OwnMachineTests
         (WatchedMachine machine, WatchedReplica replica) = Watch(_books);
         var emitted = new StateMachineEvent(1, Command);
         Apply(machine, Command);
-        Red("OWN", "tells an event of entry 1 after one of 0, and has published 0", () => replica.OnEvent(emitted));
+        Red("OWN", "delivers an event of entry 1 after one of 0, and has published 0", () => replica.OnEvent(emitted));
         machine.Publish(1);
-        Red("OWN", "tells an event of entry 0 after one of 1", () => replica.OnEvent(emitted with { Index = 0 }));
+        Red("OWN", "delivers an event of entry 0 after one of 1", () => replica.OnEvent(emitted with { Index = 0 }));
         replica.OnEvent(emitted);
         Red("OWN", "emitted no event", () => machine.Publish(2));
     }
@@ -88,7 +88,7 @@ public sealed class OwnMachineTests
         (WatchedMachine machine, WatchedReplica replica) = Watch(new StateMachineChecker(Warehouse.Own, _stage.World.Branches));
         byte[] command = ((Warehouse)Warehouse.Own.Create()).Encode(new Warehouse.Movement(Item: 1, Change: 2));
         replica.OnFailed(1, new InvalidOperationException());
-        Red("OWN", "answers entry 1 otherwise than it tells its observer", () => Apply(machine, command));
+        Red("OWN", "to entry 1 and the report to its observer disagree", () => Apply(machine, command));
     }
 
     [Fact]

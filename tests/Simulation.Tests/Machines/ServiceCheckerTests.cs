@@ -93,7 +93,7 @@ public sealed class ServiceCheckerTests
         }
 
         var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
-        Red("the call c", "has not given for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
+        Red("the call c", "did not return for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
         Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), Context.Term, unknown, question, outside));
         Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
         Asked().OnResult(Patience, Context.Term, unknown, question, outside);
@@ -111,7 +111,7 @@ public sealed class ServiceCheckerTests
         checker.OnApplied(null, ServiceData.Blank.With(new FailedCommand(5, 0, "Error", thrown), timerBytesMax: 1_000));
         Red("the failed entries", "should be [5]", () => checker.OnApplied(null, ServiceData.Blank));
         checker.OnResolved(5, Bell);
-        Red("an order", "is not kept", () => checker.OnResolved(5, Bell));
+        Red("an admin request", "is not kept", () => checker.OnResolved(5, Bell));
     }
 
     [Fact]
@@ -122,8 +122,8 @@ public sealed class ServiceCheckerTests
         Apply("k", first, hasEmitted: true);
         Apply("k", first, hasEmitted: false);
         Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1000));
-        Red("a repeat", "should come to", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
-        Red("a repeat", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
+        Red("a retry", "should result in", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
+        Red("a retry", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
 
         // The key may be reused when it has expired, and later when newer keys need its space.
         Apply("k", first, hasEmitted: true, ms: 1001);
@@ -153,7 +153,7 @@ public sealed class ServiceCheckerTests
         var checker = new EventKeyChecker();
         checker.OnEmitted(_history.All[0], Context);
         checker.OnEmitted(_history.All[0], Context);
-        Red("OWN", "names two events", () => checker.OnEmitted(_history.All[1] with { Position = _history.All[0].Position }, Context));
+        Red("OWN", "identifies two events", () => checker.OnEmitted(_history.All[1] with { Position = _history.All[0].Position }, Context));
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class ServiceCheckerTests
         var checker = new DeliveryChecker();
         checker.OnGiven(Clerk, _history.All[0], _history);
         Red("OWN", "has not handled event 1-", () => checker.OnGiven(Clerk, _history.All[1], _history));
-        Red("OWN", "no committed event", () => checker.OnGiven(Clerk, _history.All[0] with { Index = 9 }, _history));
+        Red("OWN", "not a committed event", () => checker.OnGiven(Clerk, _history.All[0] with { Index = 9 }, _history));
         Assert.Equal(Clerk, checker.FindBehind(_history));
         foreach (StoredEvent stored in _history.All) checker.OnHandled(Clerk, stored);
         checker.OnGiven(Clerk, _history.All[1], _history);
@@ -174,9 +174,9 @@ public sealed class ServiceCheckerTests
     {
         var reader = new SimulatedEventReader();
         reader.OnPage(PageOf(1), _history);
-        Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(3), _history));
-        Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(1, 2), _history));
-        Red("OWN", "is not told", () => reader.OnPage(PageOf(2), new EventHistory()));
+        Red("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(3), _history));
+        Red("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(1, 2), _history));
+        Red("OWN", "is not notified", () => reader.OnPage(PageOf(2), new EventHistory()));
         Red("OWN", "is on this one", () => reader.OnPage(PageOf(2) with { Status = EventPageStatus.OtherHistory }, _history));
         reader.OnPage(PageOf(2) with { Status = EventPageStatus.Lost, Events = [] }, _history);
         reader.OnPage(PageOf(3), _history);
@@ -210,7 +210,7 @@ public sealed class ServiceCheckerTests
         foreach (PendingCall call in calls) checker.OnDue(call, TimeSpan.Zero);
 
         Attempt(2);
-        Red("OWN", "pass over the call c0", () => Attempt(1));
+        Red("OWN", "skip the call c0", () => Attempt(1));
         checker.OnFailed(calls[2], new RetryBackoff(Ms(2), Ms(8)), TimeSpan.Zero);
         Red("OWN", "before its pause ends", () => Attempt(2));
         checker.OnOutcome(calls[2]);

@@ -41,16 +41,16 @@ public sealed class ClientQueryResponseTests
         var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
         var answer = new Answer { Status = CommandStatus.Applied, Reply = Reply };
         repeated.OnAnswer(again, answer);
-        Red("ANS", "cannot be read for a number used again", () => repeated.OnAnswer(again, answer with { Reply = [] }));
-        Red("XO", "got another answer than before", () => repeated.OnAnswer(again with { FirstReply = [] }, answer));
+        Red("ANS", "cannot be read for a reused sequence number", () => repeated.OnAnswer(again, answer with { Reply = [] }));
+        Red("XO", "got a different response than before", () => repeated.OnAnswer(again with { FirstReply = [] }, answer));
     }
 
     [Fact]
     public void A_client_gets_results_only_for_its_current_operation_and_a_well_formed_command_is_never_Malformed()
     {
         ClientOperation over = Client.Latest!, current = Begin(ClientFunction.Write);
-        Red("ANS", "and waits for something else", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
-        Red("ANS", "was told Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
+        Red("ANS", "is not waiting for that operation", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
+        Red("ANS", "received Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
     }
 
@@ -65,7 +65,7 @@ public sealed class ClientQueryResponseTests
         SimulatedClient wrong = WithOverdueWrite(out RunPlan plan);
         typeof(SimulatedClient).GetField("_session", BindingFlags.Instance | BindingFlags.NonPublic)!
             .SetValue(wrong, new SessionClient(plan.Node.OwnSession, wrong, 1));
-        Red("ANS", "has cancelled a write, and is told nothing", wrong.OnWake);
+        Red("ANS", "has canceled a write, but receives no outcome", wrong.OnWake);
 
         static SimulatedClient WithOverdueWrite(out RunPlan plan)
         {
@@ -79,7 +79,7 @@ public sealed class ClientQueryResponseTests
 
     [Fact]
     public void A_router_completes_an_operation_only_once() =>
-        Red("ANS", "was told twice what came of its operation 1", () => ((IClientPort)Way).Complete(1, OperationOutcome.Applied, Reply));
+        Red("ANS", "received the outcome of its operation 1 twice", () => ((IClientPort)Way).Complete(1, OperationOutcome.Applied, Reply));
 
     [Fact]
     public void Only_an_operation_that_was_sent_can_have_an_unknown_outcome()
@@ -99,7 +99,7 @@ public sealed class ClientQueryResponseTests
         operation.GiveUpAt = World.Queue.Now;
         Way.OnWake();
         operation.GiveUpAt -= TimeSpan.FromTicks(1);
-        Red("ANS", "has not been told what came of Read x", Way.OnWake);
+        Red("ANS", "has not received the outcome of Read x", Way.OnWake);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class ClientQueryResponseTests
     {
         long number = World.Register(new Request(0, RequestKind.Read));
         World.Answer(_stage[1], number, new Answer());
-        Red("ANS", "was answered twice", () => World.Answer(_stage[1], number, new Answer()));
+        Red("ANS", "got two responses", () => World.Answer(_stage[1], number, new Answer()));
     }
 
     private ClientOperation Begin(ClientFunction function, long number = 2)

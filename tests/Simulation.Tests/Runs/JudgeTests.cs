@@ -83,7 +83,7 @@ public sealed class JudgeTests
     {
         static string Find(Stage stage) => MembershipChangeChecker.FindRejectedChange(stage.World, stage.Plan);
         Assert.Empty(Find(new Stage()));
-        Red("LIVE", "n2 is to become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
+        Red("LIVE", "n2 should become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class JudgeTests
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
         Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, Patience));
-        Red("LIVE", "n3 is to be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
+        Red("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
     }
 
     [Fact]
@@ -111,12 +111,12 @@ public sealed class JudgeTests
     {
         static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], Patience);
         Assert.Null(Find(new Stage(settings: "addresses yes")));
-        Assert.Contains("is answered Busy and not Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
+        Assert.Contains("gets the response Busy instead of Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("", "does not find a flipped bit")]
-    [InlineData("disk n2 damages entry 3", "has not been over everything")]
+    [InlineData("disk n2 damages entry 3", "has not covered all data")]
     public void A_scrub_that_does_not_run_is_detected(string damage, string reason)
     {
         string lines = $"c0 works x60; until c0 done; {damage}";

@@ -124,7 +124,7 @@ public sealed class ShrinkerTests
     [Theory]
     [InlineData("LIVE no progress within 3.5 s after healing: n1 Leader", "LIVE no progress within 7 s after healing: n2 down", true)]
     [InlineData("LIVE no progress within 3.5 s after healing: n1 Leader", "LIVE not at rest within 7 s of quiet: n2 down", false)]
-    [InlineData("LIVE n3 was to lead and does not: n1 Leader", "LIVE n1 was to lead and does not: n1 down", true)]
+    [InlineData("LIVE n3 was chosen to lead, but does not: n1 Leader", "LIVE n1 was chosen to lead, but does not: n1 down", true)]
     [InlineData("INV n1: a sequence is applied once (X2) (1, 1)", "INV n2: a sequence is applied once (X2) (4, 7)", true)]
     [InlineData("INV n1: a sequence is applied once (X2) (1, 1)", "INV n1: terms do not fall (E1) (1, 1)", false)]
     [InlineData("CI n1 committed 4:44 where 5:44 was committed before", "CI n2 committed 2:2 where 3:2 was committed before", true)]

@@ -80,7 +80,7 @@ public sealed class DiskWorkTests : IDisposable
     {
         WriteUnnoticed(isVote ? new PersistBatch { HardState = new HardState(1, N1) } : BatchOf(EntryAt(1, 1, EntryKind.Membership)));
         _worker.Submit(BatchOf(EntryAt(1, isVote ? 1 : 2)));
-        Red("DUR", "may acknowledge ticket 1, and not everything that was written is synced", () => _worker.FinishStep());
+        Red("DUR", "may acknowledge ticket 1, but not everything that was written is synced", () => _worker.FinishStep());
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class DiskWorkTests : IDisposable
         }
 
         Assert.IsType<SnapshotResult.Received>(Receive(_stage.Node(2).BeginRestore));
-        Red("SNAP", "although its checksums are right: unknown piece", () => Receive(() => throw new InvalidDataException("unknown piece")));
+        Red("SNAP", "although its checksums are valid: unknown piece", () => Receive(() => throw new InvalidDataException("unknown piece")));
     }
 
     /// <summary>Writes a batch like a log worker that does not count its writes.</summary>

@@ -15,9 +15,9 @@ public sealed class SyncCheckerTests
     [InlineData("Rename wal.new, [SyncDirectory], step", "without a sync of the directory")]
     [InlineData("Write identity 0, [Sync identity], Write identity 512", "the other one is not synced")]
     [InlineData("Write hard-state 512, Write hard-state 512, [Sync hard-state], Write hard-state 0", "the other one is not synced")]
-    [InlineData("Write hard-state 0, Write wal.log 0, [Sync wal.log], started", "has started, and wal.log")]
-    [InlineData("vote, Write hard-state 0, [Sync hard-state], synced", "not in the copy")]
-    [InlineData("Write snapshot-new 0, Write hard-state 0, [Sync hard-state], finished", "stopped in order")]
+    [InlineData("Write hard-state 0, Write wal.log 0, [Sync wal.log], started", "has started, but wal.log")]
+    [InlineData("vote, Write hard-state 0, [Sync hard-state], synced", "not in the vote copy")]
+    [InlineData("Write snapshot-new 0, Write hard-state 0, [Sync hard-state], finished", "shut down cleanly")]
     [InlineData("scrub, Write wal.log 0, [Sync wal.log], scrubbed", "has repaired")]
     [InlineData("Write snapshot-new 0, Write snapshot-new 100, [Sync snapshot-new], Write snapshot-new 200", "a portion has 150")]
     public void A_missing_sync_is_detected_without_a_power_loss(string operations, string said)

@@ -36,7 +36,7 @@ public sealed class WireTests
         Leader.OnFrame(1, OfN2(_right));
         Leader.OnDamagedFrame(1, OfN2(damaged));
         Red("WIRE", "received a frame that does not parse", () => Leader.OnFrame(1, OfN2(damaged)));
-        Red("WIRE", "took a damaged frame of n2 for a good one", () => Leader.OnDamagedFrame(1, OfN2(_right)));
+        Red("WIRE", "accepted a corrupted frame of n2 as valid", () => Leader.OnDamagedFrame(1, OfN2(_right)));
     }
 
     [Fact]
