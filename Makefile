@@ -18,7 +18,7 @@ FUZZ_MINUTES ?= 5
 COMMA := ,
 UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
-# Only a name on the command line counts: these are common in an environment.
+# Ignore these variables unless they are set on the command line, because their names are common in the environment.
 $(foreach name,PROJECT TEST MODE RATE RUNS REPEAT TIER LANE,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
 RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)$(if $(filter test-unit,$@),&Size!=Long)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
 
@@ -32,7 +32,7 @@ export DOTNET_NOLOGO := 1
 export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/tools/conda/bin
 
 .DEFAULT_GOAL := build
-# Two targets would compile the same libraries at once.
+# Two targets would compile the same libraries concurrently.
 .NOTPARALLEL:
 .PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
@@ -40,7 +40,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
 	@.ci/build.sh server simulator
 
-server simulator: ## only that one of the two
+server simulator: ## builds only the server, or only the simulator
 	@.ci/build.sh $@
 
 dist: ## an archive of dengine that needs no .NET, and its checksum: artifacts/dist; PLATFORMS="linux-arm64 win-x64"
@@ -82,7 +82,7 @@ coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.h
 tidy: ## only Tidy's checks of purity, references, links, wording and the public API
 	@.ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
-api: ## rewrites docs/api from what is compiled
+api: ## rewrites docs/api from the compiled assemblies
 	@DENGINE_REWRITE=1 .ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
 # Code style and analyzer rules are build errors, so `dotnet format` need not load the solution, which takes minutes.
@@ -100,10 +100,10 @@ search: ## checks the Raft paper's properties under random orders of events; RUN
 	@DENGINE_SEARCH_RUNS=$(or $(RUNS),200000) DENGINE_SEARCH_SEED=$(SEED) dotnet test tests/Core.Tests -c $(CONFIGURATION) --nologo -p:RunAnalyzers=false \
 		--filter RaftSearchTests --logger "console;verbosity=detailed"
 
-mutants: ## injects known bugs, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
+mutants: ## injects known bugs, one at a time; tests/mutants/README.md lists those that a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
 
-# The tests tell a server on the runtime by the files beside it, so a link is followed.
+# The tests recognize a server that runs on the runtime by the files next to it, so resolve the link.
 torture: server ## real processes under random faults, checked against an exact model, and a restore; MINUTES=30 SEED= RATE=300 MODE=disk-wal CHEAT=1
 	@DENGINE_PROGRAM=$(CURDIR)/dist/$$(readlink dist/dengine || echo dengine) dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
 		torture artifacts/torture MINUTES=$(MINUTES) SEED=$(SEED) RATE=$(RATE) MODE=$(MODE) CHEAT=$(CHEAT)
@@ -121,7 +121,7 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
-# Builds the release if one is named, and runs a command of the bench beside it: $(call beside_release,COMMAND,RELEASE)
+# Builds the release if one is given, and runs a benchmark command that compares with it: $(call beside_release,COMMAND,RELEASE)
 beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
 
@@ -131,7 +131,7 @@ bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artif
 bench-distance: server ## three nodes 10 ms apart compared with etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
 	@$(call beside_release,distance,) $(DISTANCE)
 
-# The release's libraries are not precompiled here, because today's are not either: $(call library_bench,RELEASE)
+# The release's libraries are not precompiled here, because the current ones are not either: $(call library_bench,RELEASE)
 library_bench = $(if $(1),releases=$$(.ci/build-released.sh $(1)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- library artifacts/bench $(if $(1),--release "$$releases/$(1)")
 
@@ -178,7 +178,7 @@ bench-archive: server ## a restore from a distant S3 compared with 0.4.0, listin
 bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.7.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
-bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
+bench-flat: server ## puts at full speed over 20,000 keys; fails if the memory or disk usage of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)
 
 bench-tenants: server ## a quiet tenant's p99 alone, and next to a flooding tenant that has quotas; under a minute
@@ -190,7 +190,7 @@ perf-cluster: ## records three nodes under load: artifacts/profiles/*.speedscope
 	@dotnet build transport/Server -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile transport/Server/bin/$(CONFIGURATION)/net10.0/dengine artifacts/profiles $(PROFILE_SECONDS)
 
-console-cluster: ## loop lag, queues, thread pool and GC of the three nodes; starts them unless they run
+console-cluster: ## loop lag, queues, thread pool and GC of the three nodes; starts them if needed
 tokio-console-cluster: console-cluster
 start-cluster: ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster TLS=1
 start-node1 start-node2 start-node3: ## one node in the foreground
@@ -201,7 +201,7 @@ clean-log-db: ## removes the example's logs and data
 start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote console-cluster clean-log-db:
 	@$(MAKE) --no-print-directory -C $(EXAMPLE) $@
 
-clean: ## removes what was built, and the example's logs and data
+clean: ## removes build output, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Builds releases from this repository's history, each once, and prints the folder that holds them: artifacts/released.
 # A release never changes, so that folder links to a cache that all clones share: ~/.cache/dengine.
-#     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine; and the two programs below
+#     .ci/build-released.sh                  the server of every release that can run with the current build: VERSION/dengine; and the two programs below
 #     .ci/build-released.sh --sqlite         only the SQLite example of 0.6.0, which had its own state machine: 0.6.0-sqlite/replicated-sqlite
 #     .ci/build-released.sh --database       only tests/golden/database/node, on the DEngine.Sqlite of 0.7.0: 0.7.0-database/database-node
-#     .ci/build-released.sh VERSION ...      of those only
-#     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine, native if today's dist/dengine is, and its libraries
+#     .ci/build-released.sh VERSION ...      only those releases
+#     .ci/build-released.sh --bench VERSION  for benchmarks: VERSION-bench/dist/dengine, native if the current dist/dengine is, and its libraries
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
@@ -23,13 +23,13 @@ releases='0.1.0 dd92420 server
 0.6.0 28137418 transport/Server
 0.7.0 6129d1ad transport/Server'
 
-# Outside the repository, so that today's build files do not apply to it.
+# Build outside the repository, so that the current build files do not apply.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 fail() { echo "$*" >&2; exit 1; }
 
-# Only the programs are wanted: publish PROJECT OUTPUT OPTION ...
+# Publishes only the binaries, without analyzers or documentation: publish PROJECT OUTPUT OPTION ...
 publish() {
   dotnet publish "$work/sources/$1" -c Release -o "$work/out/$2" --nologo -v quiet "${@:3}" \
     -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false >&2
@@ -39,7 +39,7 @@ publish() {
 build() {
   local target=$folder/$1${2:+-bench} commit server
   read -r _ commit server < <(awk -v version="$1" '$1 == version' <<<"$releases") || fail "There is no release $1. The releases are" $(cut -d' ' -f1 <<<"$releases")
-  # The link for measurements may lead to the other kind of server.
+  # An existing benchmark link may point to the other kind of server, so it is always replaced.
   [ ! -d "$target" ] || [ -n "${2:-}" ] || return 0
   local cached=$cache/$commit${2:-}
   [ -d "$cached" ] || compile "$1" "${2:-}" "$commit" "$server" "$cached"
@@ -54,7 +54,7 @@ compile() {
   rm -rf "$work/sources"
   mkdir -p "$work/sources" "$cache"
   git archive "$commit" | tar -x -C "$work/sources"
-  [ -z "$2" ] || [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 lacks requests that the bench sends. Name 0.2.0 or a later one."
+  [ -z "$2" ] || [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 does not support the requests that the benchmark sends. Use 0.2.0 or later."
   case $2 in
     -bench) publish "$server" dist -p:ForThisMachine=true ;;
     -native)
@@ -80,13 +80,13 @@ add_sqlite_library() {
 # Moves the output to the cache: store DIRECTORY
 store() {
   local target=$1
-  # In two steps, as the first may copy: an interrupted build must leave no folder of that name.
+  # Move in two steps, because the first may copy, and an interrupted build must not leave a folder with the final name.
   mv "$work/out" "$target.$$"
-  # Another clone may have been quicker.
+  # Another clone may have finished first.
   if [ -d "$target" ]; then rm -rf "$target.$$"; else mv "$target.$$" "$target"; fi
 }
 
-# Compiles $work/sources against a release's libraries. The program has no list of dependencies, so a test can replace them with today's.
+# Compiles $work/sources against a release's libraries. The program has no deps.json, so a test can replace the libraries with the current ones.
 # compile_sqlite_program NAME VERSION DIRECTORY
 compile_sqlite_program() {
   cat >"$work/sources/$1.csproj" <<XML
@@ -120,7 +120,7 @@ build_sqlite_example() {
   ln -sfn "$cached" "$target"
 }
 
-# Its sources come from the working tree, so their checksum is part of the name in the cache.
+# The database node's sources come from the working tree, so their checksum is part of its name in the cache.
 build_database_node() {
   local sources=(tests/golden/database/{Meter,Notebook,Workload,node/Program}.cs) cached
   cached=$cache/0.7.0-database-$(cat "${sources[@]}" | cksum | cut -d' ' -f1)

@@ -3,17 +3,17 @@
 #     .ci/build.sh server simulator     dist/dengine and dist/dengine-sim, or one of them
 #     .ci/build.sh --is-current         builds nothing, and exits with 0 if dist/dengine is up to date
 #     NATIVE=auto     dist/dengine is one native file if this machine has a C toolchain, and otherwise runs on the .NET runtime
-#     NATIVE=yes, no  only the one, or only the other
-#     NATIVE=any      keeps either kind; a new one runs on the runtime, which spares the minutes of the native compiler
+#     NATIVE=yes, no  requires the native binary, or the one that runs on the runtime
+#     NATIVE=any      keeps either kind; a new one runs on the runtime, which avoids minutes of native compilation
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 native=${NATIVE:-auto}
 server=transport/Server/DEngine.Server.csproj
 simulator=simulation/CommandLine/dengine-sim.csproj
-[[ $native =~ ^(auto|yes|no|any)$ ]] || { echo "NATIVE is auto, yes, no or any, not \"$native\"." >&2; exit 2; }
+[[ $native =~ ^(auto|yes|no|any)$ ]] || { echo "NATIVE must be auto, yes, no or any, not \"$native\"." >&2; exit 2; }
 
-# A checksum of the names and contents of the sources. Unlike their times, it also changes when a file is deleted or moved: fingerprint DIRECTORY ...
+# A checksum of the names and contents of the sources. Unlike timestamps, it also changes when a file is deleted or moved: fingerprint DIRECTORY ...
 fingerprint() {
   find "$@" Directory.* global.json .ci/build.sh -type d \( -name bin -o -name obj \) -prune -o \
     -type f \( -name '*.cs' -o -name '*.proto' -o -name '*.csproj' -o -name '*.targets' -o -name 'Directory.*' -o -name global.json -o -name build.sh -o -path '*/Page/*' \) -exec cksum {} + \
@@ -24,7 +24,7 @@ say() { printf '[%3d s] %s\n' "$SECONDS" "$*"; }
 
 restore() { dotnet restore "$@" -v quiet >/dev/null 2>&1; }
 
-# Names each project when it is compiled. The program comes last, and then the last step begins: publish PROJECT LAST_STEP OPTION ...
+# Prints each project as it is compiled. The program is compiled last, and then the last step begins: publish PROJECT LAST_STEP OPTION ...
 publish() {
   say "2 of 3: compiling the sources"
   # The analyzers are left to `dotnet build` and CI: here they would only make the first start slower.
@@ -49,17 +49,17 @@ show_progress() {
   done
 }
 
-# With code for this machine beside the IL, so that a program does not begin by compiling itself: publish_for_runtime PROJECT DIRECTORY
+# Precompiles for this machine (ReadyToRun), so that startup does not wait for the JIT: publish_for_runtime PROJECT DIRECTORY
 publish_for_runtime() {
   if restore "$1" -p:ForThisMachine=true; then
-    publish "$1" "compiling ahead of time, for a quick start" -o "$2" -p:ForThisMachine=true
+    publish "$1" "compiling ahead of time, for faster startup" -o "$2" -p:ForThisMachine=true
   else
     echo "The package that compiles ahead of time cannot be restored, so the program will start more slowly."
     publish "$1" "copying the files" -o "$2"
   fi
 }
 
-# Says why the server cannot be native here; nothing if it can.
+# Prints why a native server cannot be built here, or nothing if it can.
 obstacle() {
   local probe
   probe=$(mktemp)
@@ -93,7 +93,7 @@ build_server() {
   esac
   [ -z "$why" ] || echo "dist/dengine will need the .NET runtime, because $why."
 
-  # Files are removed and not overwritten, because a cluster may be running on them. For the same reason the native file leaves dist/server alone.
+  # Files are removed and not overwritten, because a cluster may be running on them. For the same reason a native build leaves dist/server alone.
   rm -f dist/.server
   if [[ $satisfied = yes* ]]; then
     publish "$server" "compiling the Native AOT binary, the longest step; NATIVE=no leaves it out" -o artifacts/native -p:NativeFile=true
@@ -103,7 +103,7 @@ build_server() {
     rm -rf dist/server dist/dengine dist/dengine.{dbg,dll}
     publish_for_runtime "$server" dist/server
     ln -s server/dengine dist/dengine
-    # On Windows, ln makes a copy, which finds its libraries only beside itself.
+    # On Windows, ln makes a copy, which finds its libraries only in its own directory.
     [ -L dist/dengine ] || cp -R dist/server/. dist/
   fi
   printf "%s $sources\n" $satisfied >dist/.server
@@ -127,6 +127,6 @@ if [ "${1:-}" = --is-current ]; then server_is_current; exit; fi
 [ $# -gt 0 ] || set -- server simulator
 mkdir -p dist
 for program in "$@"; do
-  [[ $program =~ ^(server|simulator)$ ]] || { echo "There is no program \"$program\": server or simulator." >&2; exit 2; }
+  [[ $program =~ ^(server|simulator)$ ]] || { echo "Unknown program \"$program\". Use server or simulator." >&2; exit 2; }
   "build_$program"
 done

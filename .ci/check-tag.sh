@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Refuses a tag that is not the version of this tree, in the packages, the chart and the changelog. Prints the version.
+# Rejects a tag that does not match this tree's version in the packages, the chart and the changelog. Prints the version.
 #     .ci/check-tag.sh vVERSION
 set -euo pipefail
 cd "$(dirname "$0")/.."
-[ $# -eq 1 ] || { echo "Name one tag: .ci/check-tag.sh vVERSION" >&2; exit 2; }
+[ $# -eq 1 ] || { echo "Pass one tag: .ci/check-tag.sh vVERSION" >&2; exit 2; }
 tag=$1
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
 chart=examples/deployment/chart

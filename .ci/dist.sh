@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds an archive of `dengine` for each platform named, or for this one, into artifacts/dist, and SHA256SUMS over all archives there.
-# None needs .NET. For this machine's platform the program is one native file. So is that for linux-arm64, given clang and its cross
-# toolchain. For another the runtime lies beside it, because a native file has to be linked there.
+# No archive needs .NET. For this machine's platform the program is a single native binary, and so is linux-arm64 if clang and its cross
+# toolchain are installed. Other platforms get a bundled runtime, because a native binary must be linked on its own platform.
 #     .ci/dist.sh [RUNTIME_IDENTIFIER ...]     such as linux-arm64, win-x64 or osx-arm64
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -20,7 +20,7 @@ for platform in ${*:-$own}; do
   echo "Building $name ..."
   rm -rf "$published"
 
-  # Apart from the other builds, so that no path of this machine is in it.
+  # Build separately from the other builds, so that the binary contains no path of this machine.
   dotnet publish transport/Server -c Release -r "$platform" "${kind[@]}" -o "$published" --artifacts-path artifacts/build --nologo -v quiet \
     -p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true
   rm -rf "artifacts/dist/$name"

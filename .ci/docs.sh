@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the documentation site into artifacts/site. A broken link fails the build.
 #     SOURCES_URL=URL    the prefix for links to source files, such as https://github.com/OWNER/NAME/blob/COMMIT; without it they are plain text
-#     SOLUTION_BUILT=1   says that the solution has just been built
+#     SOLUTION_BUILT=1   skips the build, because the solution has just been built
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1

@@ -1,4 +1,4 @@
-// Each line with a comment must get that warning, and no other line any. See test-packages.sh.
+// Each line with a comment must get that warning, and no other line may get one. See test-packages.sh.
 using DEngine;
 
 IKeyValueClient store = null!;

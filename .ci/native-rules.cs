@@ -16,19 +16,19 @@ static class NativeRules
         Expect(restored.Counts.KeyComparer == StringComparer.Ordinal && string.Join(",", restored.Counts.Keys) == "Pear,apple", "a restore keeps their order");
         Expect(new Changing<ImmutableSortedDictionary<string, int>>(restored.Counts).CopyTo(new(empty.Counts)).Count == 2, "they may be the whole state");
 
-        Expect(IsRefused(new Listed([])), "a state with a List is refused");
-        Expect(IsRefused(new Settable()), "a state with a setter is refused");
+        Expect(IsRefused(new Listed([])), "a state with a List is rejected");
+        Expect(IsRefused(new Settable()), "a state with a setter is rejected");
 
         var local = new Note(DateTime.SpecifyKind(DateTime.UnixEpoch, DateTimeKind.Local), null);
         Note deep = Enumerable.Range(0, 300).Aggregate(new Note(default, null), (before, _) => new Note(default, before));
-        Expect(!first.Accepts(shelf => shelf with { Notes = shelf.Notes.Add(1, deep) }), "a history that is too deep is refused");
-        Expect(!first.Accepts(shelf => shelf with { Notes = shelf.Notes.Add(1, local) }), "a local time is refused");
-        Expect(!first.Accepts(shelf => shelf with { Stamps = [new Stamp(local.At)] }), "a local time in a struct is refused");
-        Expect(!first.Accepts(shelf => shelf with { Counts = shelf.Counts.WithComparers(StringComparer.OrdinalIgnoreCase) }), "another comparer is refused");
-        Expect(!first.Accepts(shelf => shelf with { Label = " a" }), "a value that the constructor would change is refused");
+        Expect(!first.Accepts(shelf => shelf with { Notes = shelf.Notes.Add(1, deep) }), "a history that is too deep is rejected");
+        Expect(!first.Accepts(shelf => shelf with { Notes = shelf.Notes.Add(1, local) }), "a local time is rejected");
+        Expect(!first.Accepts(shelf => shelf with { Stamps = [new Stamp(local.At)] }), "a local time in a struct is rejected");
+        Expect(!first.Accepts(shelf => shelf with { Counts = shelf.Counts.WithComparers(StringComparer.OrdinalIgnoreCase) }), "another comparer is rejected");
+        Expect(!first.Accepts(shelf => shelf with { Label = " a" }), "a value that the constructor would change is rejected");
         Expect(first.Accepts(shelf => shelf with { Label = "a" }), "a value that the constructor keeps is accepted");
 
-        // Release 0.4 sorts these keys by the culture when it restores them, and saves them so.
+        // Release 0.4 sorts these keys by culture when it restores them, and saves them in that order.
         var released = new Changing<Shelf>(empty);
         Expect(released.Accepts(shelf => shelf with { Counts = restored.Counts.WithComparers(Comparer<string>.Default) }), "the default comparer is accepted");
         Expect(released.CopyTo(new Changing<Shelf>(empty)).Counts.Keys.SequenceEqual(released.State.Counts.Keys), "a restore keeps the stored order");

@@ -1,4 +1,4 @@
-// For test-extensions.sh: a silo, or without a port a client, of a remote cluster. Arguments: ENDPOINTS [PORT]
+// For test-extensions.sh: a silo that uses a remote cluster, or an Orleans client if no port is given. Arguments: ENDPOINTS [PORT]
 using System.Net;
 using DEngine;
 using Orleans.Configuration;

@@ -9,7 +9,7 @@ trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
 
 fail() { cat "$work"/*.out >&2 || true; echo "bare root: $*" >&2; exit 1; }
 
-# The rest of an instruction's last line in the Dockerfile, without the marks of a JSON list.
+# Prints the arguments of the last such instruction in the Dockerfile, without JSON list punctuation.
 instruction() { sed -n "s/^$1 //p" examples/deployment/Dockerfile | tail -n 1 | tr -d '[]",'; }
 
 user=$(instruction USER) directory=$(instruction WORKDIR) program=$(instruction ENTRYPOINT) health=$(instruction 'HEALTHCHECK.* CMD')
@@ -27,7 +27,7 @@ sed "s/node1:9081/127.0.0.1:${ports[0]}/; s/node2:9081/127.0.0.1:${ports[1]}/; s
   >"$root/etc/dengine/dengine.toml"
 dist/dengine certs init "$root/etc/dengine-tls" >/dev/null
 
-# Becomes a command in a node's container: enter NODE COMMAND ...
+# Replaces the shell with a command in a node's container: enter NODE COMMAND ...
 enter() {
   local node=$1
   shift
@@ -52,22 +52,22 @@ until_healthy() {
     [ -s "$work/$1.info" ] && inside "$1" ${health/8081/${ports[$1 + 2]}} >/dev/null 2>&1 && return
     sleep 0.2
   done
-  fail "the health check of node $1 does not pass"
+  fail "the health check of node $1 did not pass"
 }
 
 sandboxes=()
 for node in 1 2 3; do start "$node"; done
 for node in 1 2 3; do until_healthy "$node"; done
-inside 1 dengine put greeting hello >/dev/null || fail "a put has failed"
-[ "$(inside 2 dengine get greeting)" = hello ] || fail "node 2 does not have what was put at node 1"
+inside 1 dengine put greeting hello >/dev/null || fail "a put failed"
+[ "$(inside 2 dengine get greeting)" = hello ] || fail "node 2 does not have the value that was put at node 1"
 tls=(--cacert "$root/etc/dengine-tls/ca.pem" --cert "$root/etc/dengine-tls/client.pem" --key "$root/etc/dengine-tls/client-key.pem")
-curl -sf -m 10 "${tls[@]}" "https://127.0.0.1:${ports[0]}/put" -d '{"key":"by-curl","value":"too"}' >/dev/null || fail "a put by curl has failed"
+curl -sf -m 10 "${tls[@]}" "https://127.0.0.1:${ports[0]}/put" -d '{"key":"by-curl","value":"too"}' >/dev/null || fail "a put by curl failed"
 curl -sf -m 10 "${tls[@]}" "https://127.0.0.1:${ports[2]}/ui" | grep -qi '<html' || fail "there is no live page"
-inside 3 dengine snapshot save backup.snap >/dev/null || fail "a backup has failed"
+inside 3 dengine snapshot save backup.snap >/dev/null || fail "a backup failed"
 
 kill -TERM "$(grep -m 1 -oP '"child-pid": \K[0-9]+' "$work/3.info")"
-wait "${sandboxes[3]}" || fail "node 3 has not stopped in order"
+wait "${sandboxes[3]}" || fail "node 3 did not stop cleanly"
 start 3
 until_healthy 3
-[ "$(inside 3 dengine get by-curl)" = too ] || fail "node 3 has lost a key in its restart"
+[ "$(inside 3 dengine get by-curl)" = too ] || fail "node 3 lost a key during its restart"
 echo "bare root: ok, with $(cd "$root" && find . -type f -not -path './etc/*' -printf '%f ')"

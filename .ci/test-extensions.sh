@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Uses the packed extensions from outside of this tree, across kills: examples/web-farm with its embedded nodes, and three Orleans silos as their clients.
+# Tests the packed extensions from outside this tree, while killing processes: examples/web-farm with its embedded nodes, and three Orleans silos as their clients.
 #     PACKAGES=DIRECTORY   packages that are built already
 #     PORTS=211            the first digits of its ports: 21101 to 21126
 set -euo pipefail
@@ -19,7 +19,7 @@ must() { "$@" || fail "not true: $*"; }
 soon() { local end=$((SECONDS + 120)); until "$@"; do [ $SECONDS -lt $end ] || fail "not true within two minutes: $*"; sleep "${pause:-0.2}"; done; }
 crash() { { kill -9 "$1"; wait "$1" || true; } 2>/dev/null; }
 
-for port in "$ports"{01..26}; do ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || fail "port $port is taken: set PORTS"; done
+for port in "$ports"{01..26}; do ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || fail "port $port is in use: set PORTS"; done
 if [ -n "${PACKAGES:-}" ]; then cp -r "$PACKAGES" "$work/packages"; else make --no-print-directory packages PACKAGES="$work/packages"; fi
 version=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
 cd "$work"
@@ -48,9 +48,9 @@ for name in Caching Configuration DataProtection DistributedLock Orleans; do
 done
 sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Client/README.md" | build Web DEngine.Aspire.Client
 must test ! -e cache/dengine.core
-say "the READMEs' programs build, and bring no engine"
+say "the READMEs' programs build, and do not depend on the engine"
 
-# The app host of that README, with the server that its package brings.
+# Run the app host of the Aspire hosting README, with the server that its package includes.
 mkdir apphost
 sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Hosting/README.md" \
   | sed "s/nodes: 3/&, port: ${ports}21/; s/(\"web\")/&.WithHttpEndpoint(${ports}24, isProxied: false)/; s/CreateBuilder(args)/CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true })/" >apphost/Program.cs
@@ -75,7 +75,7 @@ start_instance() { sh web-farm/instance.sh "$1" >>"web$1.log" 2>&1 & instances[$
 find_leader() { for leader in 1 2 3; do ask -f -o /dev/null "$node$leader/primary" && return; done; return 1; }
 is_locked() { [[ $(ask "$node$1/scan?prefix=locks/") = *locks/report/* ]]; }
 
-# The time counts from the write's answer, so an election is no part of it: change_banner TEXT INSTANCE ...
+# The time is measured from the write's response, so it does not include an election: change_banner TEXT INSTANCE ...
 change_banner() {
   soon ask -f -o /dev/null "$node$2/put" -d "{\"key\":\"config/Shop/Banner\",\"value\":\"$1\"}"
   local start=${EPOCHREALTIME/[.,]/} n took
@@ -114,7 +114,7 @@ crash "${instances[leader]}"
 say "killed the leader, instance $leader"
 change_banner Closed $holder $other
 share $holder $other
-# Beyond the lock's time to live: only renewals at the new leader can have kept it.
+# Wait past the lock's time to live, so that only renewals at the new leader can have kept it.
 sleep 13
 start_instance "$leader"
 soon ask -f -o first-banner "$web$leader/banner"

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Packs the solution and uses the packages as others do: from outside of this tree, the programs of the packages' READMEs are built against them and run.
-#     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
+# Packs the solution and uses the packages as an application would: the programs in their READMEs are built against them outside this tree, and run.
+#     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to test with DEngine
 #     NATIVE=no .ci/test-packages.sh         leaves out the application that is published with Native AOT, which needs a C toolchain
 #     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
-#     SOLUTION_BUILT=1 .ci/test-packages.sh  packs what is compiled already, paths of this machine included
+#     SOLUTION_BUILT=1 .ci/test-packages.sh  packs the existing build output, which contains paths of this machine
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 hostings=("$@")
 [ $# -gt 0 ] || hostings=(8.0.0)
-# The program with a state machine is built beside this one.
+# The programs with a state machine are built with this version.
 newest_hosting=11.0.0
 libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.EntityFrameworkCore DEngine.S3 DEngine.Sqlite DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
@@ -41,21 +41,21 @@ fi
 expected=$(printf '%s\n' "${libraries[@]}" "${extensions[@]}" DEngine.Server | LC_ALL=C sort)
 for kind in nupkg snupkg; do
   packed=$(cd "$work/packages" && ls -- *."$kind" | sed -E "s/\.[0-9]+\.[0-9]+\.[0-9]+.*//" | LC_ALL=C sort)
-  [ "$packed" = "$expected" ] || fail "these are packed as $kind: $packed; expected are: $expected"
+  [ "$packed" = "$expected" ] || fail "packed as $kind: $packed; expected: $expected"
 done
 version=$(basename "$work"/packages/DEngine.Core.*.nupkg .nupkg)
 version=${version#DEngine.Core.}
 
-# Our packages share internals, so they pin each other. Of all others an application may take later versions.
+# Our packages share internals, so they pin each other. An application may use later versions of all other dependencies.
 for package in "${libraries[@]}" "${extensions[@]}"; do
   dependencies=$(unzip -p "$work/packages/$package.$version.nupkg" "$package.nuspec" | sed -n '/<dependency /p')
   [[ $package = DEngine.Protocol || $package = DEngine.Aspire.Hosting ]] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
   ! grep 'id="DEngine' <<<"$dependencies" | grep -vF "version=\"[$version]\"" || fail "$package does not pin our packages to $version"
-  ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package shuts applications out of later versions"
+  ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package prevents applications from using later versions"
   ! grep 'id="DEngine' <<<"$dependencies" | grep -E 'exclude="[^"]*Analyzers' || fail "$package hides our analyzers from applications"
 done
 
-# Beside the registry that is configured; and nothing that an earlier run has left is used.
+# Add the packages as a source next to the configured registry, and use a new cache so that nothing from an earlier run is used.
 printf '<configuration><packageSources><add key="packed" value="packages" /></packageSources></configuration>\n' >"$work/nuget.config"
 usual_cache=$(dotnet nuget locals global-packages --list | sed 's/^global-packages: //')
 export NUGET_PACKAGES=$work/cache
@@ -63,7 +63,7 @@ export NUGET_PACKAGES=$work/cache
 # code_block PAGE NUMBER
 code_block() { awk -v block="$2" '/^```/ { if (inside) exit; inside = /^```csharp/ && ++seen == block; next } inside' "$root/$1"; }
 
-# The first program of a page, into a project of its own that refers to the packages named: program NAME PAGE SDK PACKAGE=VERSION ...
+# Builds the first program of a page in its own project, which references the given packages: program NAME PAGE SDK PACKAGE=VERSION ...
 # $block chooses another block as the program, and $types one with the types that it uses.
 program() {
   local name=$1 page=$2 sdk=$3 reference
@@ -72,7 +72,7 @@ program() {
   [ -z "${types:-}" ] || code_block "$page" "$types" >"$work/$name/Types.cs"
   code_block "$page" "${block:-1}" | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g; ${edit:-}" >"$work/$name/Program.cs"
   [ -s "$work/$name/Program.cs" ] || fail "$page has no program"
-  # What .NET has for IAsyncEnumerable stays without a rival.
+  # Check that no dependency brings extension methods that conflict with those of .NET for IAsyncEnumerable.
   echo 'internal static class Rivals { public static ValueTask<int> Count(IAsyncEnumerable<int> some) => some.Select(x => x + 1).CountAsync(); }' \
     >"$work/$name/Rivals.cs"
   {
@@ -89,7 +89,7 @@ program() {
   [ "$sdk" = Microsoft.NET.Sdk.Web ] || ! grep -q AspNetCore "$work/$name/out/$name.runtimeconfig.json" || fail "the program of $page needs ASP.NET Core"
 }
 
-# The host program of embedding.md with a service in it, whose types are in $work/NAME already: in_host NAME HOSTING_VERSION REGISTRATION USE
+# Builds the host program of embedding.md with a service whose types are already in $work/NAME: in_host NAME HOSTING_VERSION REGISTRATION USE
 in_host() {
   local directory=$work/$1
   printf '%s\n' "$3" >"$directory/registration"
@@ -98,7 +98,7 @@ in_host() {
     program "$1" docs/guides/embedding.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$2"
 }
 
-# A guide's service in that program. The guide begins with its blocks of types; the next two register and use it: guide_in_host NAME PAGE BLOCKS_OF_TYPES
+# Builds a guide's service in that host program. The guide begins with its blocks of types; the next two register and use it: guide_in_host NAME PAGE BLOCKS_OF_TYPES
 guide_in_host() {
   local number
   mkdir "$work/$1"
@@ -106,28 +106,28 @@ guide_in_host() {
   in_host "$1" "$newest_hosting" "$(code_block "$2" $(($3 + 1)))" "$(code_block "$2" $(($3 + 2)))"
 }
 
-# Runs it where it may write, and wants a line among what it says: says NAME LINE
+# Runs a program in a writable directory, and requires a line in its output: says NAME LINE
 says() {
   (cd "$work/$1" && timeout 180 dotnet "out/$1.dll") >"$work/$1/said" 2>&1 || { cat "$work/$1/said"; fail "$1 failed"; }
-  grep -qx "$2" "$work/$1/said" || { cat "$work/$1/said"; fail "$1 did not say: $2"; }
+  grep -qx "$2" "$work/$1/said" || { cat "$work/$1/said"; fail "$1 did not print: $2"; }
 }
 
-# First the client, while the cache has nothing else: what is there then is what came with it.
+# Build the client first, while the cache is empty, so that the cache then shows exactly its dependencies.
 program client transport/Client/README.md Microsoft.NET.Sdk "DEngine.Client=$version"
 came=$(cd "$NUGET_PACKAGES" && echo *)
-[ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client brings more than itself: $came"
+[ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client has unexpected dependencies: $came"
 
 program hosted transport/Integrations/Extensions/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
-[ ! -e "$NUGET_PACKAGES/dengine.core" ] || fail "DEngine.Extensions.Hosting brings the engine"
+[ ! -e "$NUGET_PACKAGES/dengine.core" ] || fail "DEngine.Extensions.Hosting depends on the engine"
 
-# The warnings reach an application through the packages that bring the client. In C# 12, like the program below.
+# Analyzer warnings must reach an application through any package that depends on the client. This uses C# 12, like the program below.
 cp "$root/.ci/misread-calls.cs" "$work/hosted/Program.cs"
 dotnet build "$work/hosted" --no-restore --nologo -v quiet -p:TreatWarningsAsErrors=false -p:LangVersion=12 >"$work/warned" 2>&1 || { cat "$work/warned"; fail "misread-calls.cs does not compile"; }
 diff <(awk '$NF ~ /^DENGINE/ { print NR, $NF }' "$root/.ci/misread-calls.cs") <(sed -nE 's/.*Program\.cs\(([0-9]+),.*: warning ([A-Z0-9]+):.*/\1 \2/p' "$work/warned" | sort -nu) \
-  || fail "misread-calls.cs gets other warnings than it names"
+  || fail "misread-calls.cs does not get exactly the warnings that it lists"
 echo "packages: the client in a host, and its warnings: ok"
 
-# From here on, the packages of others need not be fetched and unpacked again. Ours must be: the usual cache may hold another build of this version.
+# From here on, reuse third-party packages from the usual cache. Ours must be unpacked again, because that cache may hold another build of this version.
 mkdir "$work/others"
 for package in "${usual_cache%/}"/*/; do
   name=$(basename "$package")
@@ -164,7 +164,7 @@ JSON
     || { cat "$directory/built"; fail "the $name application cannot be published"; }
 }
 
-# These take minutes, so they are compiled while the other programs are built and run. With job control they get a process group, which a failure can end.
+# These take minutes, so they are compiled while the other programs are built and run. With job control they get a process group, which can be killed on failure.
 set -m
 (
   [ "${NATIVE:-}" = no ] || publish native PublishAot trimmed-program.cs DEngine native-rules.cs
@@ -181,13 +181,13 @@ for hosting in "${hostings[@]}"; do
   language=12 in_host "beside-$hosting" "$hosting" 'builder.Services.AddDEngineService<SeatHolds>("seats");' \
     'if (await host.Services.GetRequiredKeyedService<IServiceClient>("seats").SendAsync(new Hold(7))) Console.WriteLine("seat 7 is held");'
   says "beside-$hosting" hello
-  grep -qx 'seat 7 is held' "$work/beside-$hosting/said" || fail "the service of README.md has not held the seat"
-  echo "packages: beside Microsoft.Extensions.Hosting $hosting: ok"
+  grep -qx 'seat 7 is held' "$work/beside-$hosting/said" || fail "the service of README.md did not hold the seat"
+  echo "packages: with Microsoft.Extensions.Hosting $hosting: ok"
 done
 
 types=1 block=2 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says readme 'Ada gets seat 7: True'
-diff <(grep ' gets seat 7: [TF]' "$root/README.md") "$work/readme/said" || fail "the program of README.md prints something else than the README shows"
+diff <(grep ' gets seat 7: [TF]' "$root/README.md") "$work/readme/said" || fail "the program of README.md does not print the output that the README shows"
 says readme 'Ada gets seat 7: False'
 types=1 block=3 program readme-simulated README.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says readme-simulated '3 seeds passed'
@@ -241,13 +241,13 @@ says simulated '2 seeds passed'
 sed -i 's/book\.Guest/System.Guid.NewGuid().ToString()/' "$work/simulated/Seats.cs"
 dotnet build "$work/simulated" --no-restore --nologo -v quiet >"$work/warned" 2>&1 || true
 grep -q 'Seats\.cs.*DENGINE005' "$work/warned" || { cat "$work/warned"; fail "a random id in Apply gets no warning"; }
-echo "packages: a state machine of one's own: ok"
+echo "packages: a custom state machine: ok"
 
 block=2 program web docs/guides/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 excluded=$(dotnet msbuild "$work/web" -getProperty:DefaultItemExcludes)
 [[ $excluded = *hard-state* ]] || fail "the build targets of DEngine do not reach an application through DEngine.AspNetCore"
 
-[ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 brings the AWS SDK"
+[ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 depends on the AWS SDK"
 program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
 program database transport/Integrations/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
 program context transport/Integrations/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
@@ -289,7 +289,7 @@ db_root_dir = "$work/db"
 log_dir = "$work/logs"
 TOML
 
-# Runs a node in the background, the program of the client against it, and stops it: node NAME COMMAND ...
+# Starts a node in the background, and runs the client program against it: node NAME COMMAND ...
 node() {
   local name=$1
   shift
@@ -304,15 +304,15 @@ stop_node() {
   server=""
 }
 
-# The manual's own command. It must ask no configured registry, where the name may be a stranger's: taking this one's later version would fail.
-install=$(grep -oE -m 1 'dotnet tool install --global [^`]*' "$root/docs/start/installing.md") || fail "installing.md does not say how to install the tool"
+# Run the manual's own command. It must not query a configured registry, where a third party may own the name. Installing this fake later version would fail.
+install=$(grep -oE -m 1 'dotnet tool install --global [^`]*' "$root/docs/start/installing.md") || fail "installing.md does not explain how to install the tool"
 mkdir -p "$work/checkout"/{artifacts,stranger}
 echo "no package" >"$work/checkout/stranger/DEngine.Server.99.0.0.nupkg"
 cp -R "$work/packages" "$work/checkout/artifacts/packages"
 printf '<configuration><packageSources><clear /><add key="stranger" value="stranger" /></packageSources></configuration>\n' >"$work/checkout/nuget.config"
-(cd "$work/checkout" && ${install/--global/--tool-path ../tools}) >"$work/installed" 2>&1 || { cat "$work/installed"; fail "this has failed: $install"; }
+(cd "$work/checkout" && ${install/--global/--tool-path ../tools}) >"$work/installed" 2>&1 || { cat "$work/installed"; fail "command failed: $install"; }
 
-# Both packages with a server must run where only a later .NET is installed. Today's runtime plays that one, under another number.
+# Both packages with a server must run where only a later .NET is installed. The current runtime stands in for it, under another version number.
 dotnet_program=$(readlink -f "$(command -v dotnet)")
 mkdir "$work/later"
 cp -R "$dotnet_program" "$(dirname "$dotnet_program")/host" "$work/later"
@@ -320,7 +320,7 @@ while read -r framework number folder; do
   later=$work/later/shared/$framework/99.0.0
   mkdir -p "$later"
   ln -sf "$folder/$number"/* "$later"
-  # ASP.NET Core names the runtime of its own version.
+  # ASP.NET Core requires the runtime of its own version.
   settings=$framework.runtimeconfig.json
   if [ -e "$later/$settings" ]; then rm "$later/$settings"; sed 's/"version": *"[^"]*"/"version": "99.0.0"/' "$folder/$number/$settings" >"$later/$settings"; fi
 done < <(dotnet --list-runtimes | grep -F ' 10.' | tr -d '[]')
@@ -330,7 +330,7 @@ for package in DEngine.Server DEngine.Aspire.Hosting; do
 done
 
 node tool "$work/tools/dengine" start --config "$work/n1.toml"
-[ "$("$work/tools/dengine" get greeting --endpoints "127.0.0.1:$port")" = hello ] || fail "dengine get does not find what the client has put"
+[ "$("$work/tools/dengine" get greeting --endpoints "127.0.0.1:$port")" = hello ] || fail "dengine get did not find the value that the client put"
 if [ "${NATIVE:-}" != no ]; then
   ! grep warning "$work/remote/built" || fail "the native client has warnings"
   (cd "$work/remote" && timeout 60 out/remote) >"$work/remote/said" 2>&1 && grep -qx 'Ada: 37, Healthy' "$work/remote/said" || { cat "$work/remote/said"; fail "the native client failed"; }
@@ -343,7 +343,7 @@ cp "$work/n1.toml" "$work/web/"
 cd "$work/web"
 web=http://127.0.0.1:$((port + 1))
 node web env ASPNETCORE_URLS="$web" dotnet out/web.dll
-[ "$(curl -sf -m 5 "$web/greeting")" = hello ] || { cat "$work/web.out"; fail "the web application does not find what the client has put"; }
+[ "$(curl -sf -m 5 "$web/greeting")" = hello ] || { cat "$work/web.out"; fail "the web application did not find the value that the client put"; }
 [ "$(curl -sf -m 5 "$web/ready")" = Healthy ] || { cat "$work/web.out"; fail "the web application is not healthy"; }
 stop_node web
 echo "packages: in a web application: ok"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs tests/PlatformCheck: the conformance suite on real files, and three nodes through kills, on both kinds of storage and with TLS.
-#     .ci/test-platforms.sh here              on this machine, of any kind
+#     .ci/test-platforms.sh here              on this machine, whatever its platform
 #     .ci/test-platforms.sh windows arm64     on Linux for x64: the archive for Windows under Wine, and that for arm64 under qemu
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -51,7 +51,7 @@ platform_windows() {
   check "windows, storage" wine "$work/check-win-x64/DEngine.PlatformCheck.exe" storage
   cluster windows wal clear wine "$server.exe"
   cluster windows faster clear wine "$server.exe"
-  # No TLS: Wine 8 can neither make nor import a private key (NTE_NOT_SUPPORTED).
+  # No TLS: Wine 8 can neither create nor import a private key (NTE_NOT_SUPPORTED).
 }
 
 platform_arm64() {
@@ -66,7 +66,7 @@ platform_arm64() {
 }
 
 [ $# -gt 0 ] || set -- here
-for platform in "$@"; do [[ $platform =~ ^(here|windows|arm64)$ ]] || { echo "There is no platform \"$platform\": here, windows or arm64." >&2; exit 2; }; done
+for platform in "$@"; do [[ $platform =~ ^(here|windows|arm64)$ ]] || { echo "Unknown platform \"$platform\". Use here, windows or arm64." >&2; exit 2; }; done
 publish_check here
 for platform in "$@"; do "platform_$platform"; done
 [ ${#failed[@]} -eq 0 ] || { printf 'failed: %s\n' "${failed[@]}"; exit 1; }

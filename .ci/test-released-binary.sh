@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles each program of released-programs against its release. That binary must work on the release's libraries and on today's, and with today's server.
+# Compiles each program of released-programs against its release. That binary must work on the release's libraries and the current ones, and with the current server.
 # A program ends by printing the version of the libraries that it ran on.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,7 +17,7 @@ fail() { echo "released binary: $*" >&2; exit 1; }
 
 dist/dengine dev --listen 127.0.0.1:0 >"$work/server.out" 2>&1 &
 until endpoint=$(grep -oE -m 1 '127\.0\.0\.1:[1-9][0-9]*' "$work/server.out" | head -n 1); [ -n "$endpoint" ]; do
-  kill -0 $! 2>/dev/null || fail "the server has ended: $(cat "$work/server.out")"
+  kill -0 $! 2>/dev/null || fail "the server exited: $(cat "$work/server.out")"
   sleep 0.1
 done
 
@@ -25,7 +25,7 @@ done
 runs_on() {
   local said
   said=$(cd "$work/$1" && timeout 180 dotnet out/old.dll "$endpoint") || fail "the program of $1 fails on the libraries of $2"
-  [ "$said" = "$2" ] || fail "the program of $1 says \"$said\" on the libraries of $2"
+  [ "$said" = "$2" ] || fail "the program of $1 printed \"$said\" on the libraries of $2"
 }
 
 for program in .ci/released-programs/*.cs; do
@@ -34,7 +34,7 @@ for program in .ci/released-programs/*.cs; do
   cp "$program" "$work/$release/Program.cs"
   sqlite=""
   [ ! -e "$releases/$release/DEngine.Sqlite.dll" ] || sqlite='<PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />'
-  # Without a list of dependencies it takes the libraries that lie beside it.
+  # Without a deps.json, the program loads the libraries in its own directory.
   cat >"$work/$release/old.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>

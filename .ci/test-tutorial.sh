@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows the tutorial, or another page, outside of this tree, from the packages alone. It runs the page's commands, and saves its other blocks where the sentence before them says.
+# Follows the tutorial, or another page, outside of this tree, from the packages alone. It runs the page's commands, and saves its other blocks to the file named in the preceding sentence.
 # A command with a comment is repeated until it prints that comment, as a reader would while an application starts.
 #     .ci/test-tutorial.sh PACKAGES [PAGE]
 set -euo pipefail
@@ -9,7 +9,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 work=$(mktemp -d)
 trap '{ kill -9 $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
 export NUGET_PACKAGES=${NUGET_PACKAGES:-$work/cache}
-# As the page's `dotnet pack` leaves them, in a directory beside the reader's.
+# Put the packages where the page's `dotnet pack` leaves them, in a directory next to the reader's.
 mkdir -p "$work/dengine/artifacts" "$work/new"
 cp -r "$1" "$work/dengine/artifacts/packages"
 cd "$work/new"
@@ -23,9 +23,9 @@ while is_taken "$web" || is_taken $((web + 1)); do web=$((web + 2)); done
 # step COMMAND
 step() {
   local end=$((SECONDS + 120))
-  if ! [[ $1 =~ ^(.*[^ ])\ +\#\ (.*)$ ]]; then eval "$1" >>"$work/said" 2>&1 </dev/null || fail "this has failed: $1"; return; fi
+  if ! [[ $1 =~ ^(.*[^ ])\ +\#\ (.*)$ ]]; then eval "$1" >>"$work/said" 2>&1 </dev/null || fail "command failed: $1"; return; fi
   until [ "$(eval "${BASH_REMATCH[1]}" </dev/null)" = "${BASH_REMATCH[2]}" ]; do
-    [ $SECONDS -lt $end ] || fail "the answer is another: $1"
+    [ $SECONDS -lt $end ] || fail "unexpected output from: $1"
     sleep 0.2
   done
 }
@@ -51,6 +51,6 @@ while IFS= read -r -u 4 line; do
   elif [ -n "$line" ]; then sentence=$line
   fi
 done 4< <(sed "s/127\.0\.0\.1:808/127.0.0.1:$web/g; s/127\.0\.0\.1:908/127.0.0.1:$((web + 1))/g" "$page")
-! grep -E ': (warning|error) ' "$work/said" || fail "the compiler has something to say"
-! grep -q '^dotnet test' "$page" || grep -qE 'Passed: +1,|succeeded: 1' "$work/said" || fail "the test has not passed"
+! grep -E ': (warning|error) ' "$work/said" || fail "the compiler reported warnings or errors"
+! grep -q '^dotnet test' "$page" || grep -qE 'Passed: +1,|succeeded: 1' "$work/said" || fail "the test did not pass"
 echo "packages: $name: ok"

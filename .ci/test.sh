@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Builds and runs test projects (all of them, or those named, as Core or by a path) and ends with the line
 #     N passed, N failed[, N skipped]
-# which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
+# which counts what ran. Exit code 0: at least one test ran, none failed, and every project was built and ran to completion.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
 # Tests with the trait Size=Long are left to `make release-check`, which sets FILTER, and NO_SKIPS=1: then a skipped test fails the run too.
 #     TIER=first        only the first tier: the projects in $first_tier, without their tests that have the trait Size=Medium
 #     TIER=rest         every test that is not in the first tier
 #     LANE=processes    only the projects of one lane (processes, clocks or compute), to spread a run over several machines
-#     REPEAT=N          runs the selection N times, beside a process that keeps one core busy
+#     REPEAT=N          runs the selection N times, alongside a process that keeps one core busy
 #     DURATIONS=FILE    appends the name and duration of each test that passes to that file
-#     HANG_MINUTES=10   a project in which no test ends for so long is stopped, and its running tests are named
+#     HANG_MINUTES=10   a project in which no test finishes for this long is stopped, and its running tests are listed
 #     NATIVE=any        the kind of dist/dengine, as in build.sh
-#     SOLUTION_BUILT=1  says that the solution has just been built
+#     SOLUTION_BUILT=1  skips the build, because the solution has just been built
 set -uo pipefail
 cd "$(dirname "$0")/.."
 exec </dev/null
@@ -24,10 +24,10 @@ export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs/$$}
 first_tier=(Core Storage Storage.Faster Simulation EndToEnd)
 repeat=${REPEAT:-1} tier=${TIER:-} lane=${LANE:-}
-[[ $tier =~ ^(first|rest)?$ ]] || { echo "TIER is first or rest, not \"$tier\"."; exit 2; }
-[[ $lane =~ ^(processes|clocks|compute)?$ ]] || { echo "LANE is processes, clocks or compute, not \"$lane\"."; exit 2; }
-[[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT is a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
-[[ ${HANG_MINUTES:=10} =~ ^[1-9][0-9]*$ ]] || { echo "HANG_MINUTES is a number of minutes, such as 10, not \"$HANG_MINUTES\"."; exit 2; }
+[[ $tier =~ ^(first|rest)?$ ]] || { echo "TIER must be first or rest, not \"$tier\"."; exit 2; }
+[[ $lane =~ ^(processes|clocks|compute)?$ ]] || { echo "LANE must be processes, clocks or compute, not \"$lane\"."; exit 2; }
+[[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT must be a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
+[[ ${HANG_MINUTES:=10} =~ ^[1-9][0-9]*$ ]] || { echo "HANG_MINUTES must be a number of minutes, such as 10, not \"$HANG_MINUTES\"."; exit 2; }
 
 work=$(mktemp -d)
 selection=artifacts/tests-$$.slnf
@@ -43,7 +43,7 @@ build() {
   exit 1
 }
 
-# Prints the project file that a name or a path means.
+# Prints the project file for a name or a path.
 find_project() {
   local path
   for path in tests/"$1".Tests/*.csproj tests/"$1"/*.csproj "$1" "${1%/}"/*.csproj; do
@@ -122,7 +122,7 @@ run_project() {
   if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then grep -vE '^(  Passed |\[xUnit\.net |Ok, passed |Attachments:|  /.*/Sequence_)' "$out"; fi
   if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
     # Counted as a failure: a total without the project would look better than it is.
-    echo "$name did not run to its end (exit code $code)" >>"$work/failures"
+    echo "$name did not run to completion (exit code $code)" >>"$work/failures"
     failed=1
   fi
   {
@@ -151,12 +151,12 @@ show_progress() {
     for out in "$work"/*.running; do
       [ ! -e "$out" ] || line+=", $(grep -cE '^  (Passed|Failed|Skipped) ' "$out") in $(basename "$out" .running)"
     done
-    [ -z "$line" ] || echo "  after $SECONDS s, tests that have ended: ${line#, }"
+    [ -z "$line" ] || echo "  after $SECONDS s, finished tests: ${line#, }"
   done
 }
 
-# Tests on real clocks wait much of the time, and should get the CPU when they wake. So what only computes has a lower priority: it gets about a
-# tenth of a normal share. At a much lower one it would starve beside any other busy program.
+# Tests on real clocks wait much of the time, and should get the CPU when they wake. So CPU-bound projects have a lower priority, and get about a
+# tenth of a normal share. At a much lower priority, any other busy program would starve them.
 computing_niceness=10
 [ -z "${REPEAT:-}" ] || computing_niceness=0
 
@@ -168,7 +168,7 @@ run_processes() {
       echo "The build of dist/dengine failed, so the tests of real processes did not run." | tee -a "$work/failures"
       return
     fi
-    # The tests tell a server on the runtime by the files beside it.
+    # The tests recognize a server that runs on the runtime by the files next to it, so resolve the link.
     export DENGINE_PROGRAM=$PWD/dist/dengine
     [ ! -L dist/dengine ] || DENGINE_PROGRAM=$PWD/dist/$(readlink dist/dengine)
   fi
@@ -187,7 +187,7 @@ done
 [[ $lane =~ ^(clocks)?$ ]] || on_clocks=()
 [[ $lane =~ ^(compute)?$ ]] || computing=()
 selected=$((${#processes[@]} + ${#on_clocks[@]} + ${#computing[@]}))
-# Without Server.Tests a core is free, so two projects compute at once.
+# Without Server.Tests a core is free, so two CPU-bound projects run concurrently.
 beside=()
 if [[ ${processes[*]-} != *Server.Tests* ]] && [ ${#computing[@]} -gt 1 ]; then
   half=$((${#computing[@]} / 2))
@@ -196,7 +196,7 @@ fi
 show_progress &
 helpers=$!
 if [ -n "${REPEAT:-}" ]; then
-  # It also ends when this script is killed.
+  # The busy loop also ends when this script is killed.
   while kill -0 $$ 2>/dev/null; do :; done &
   helpers+=" $!"
 fi
@@ -218,7 +218,7 @@ fi
 if [ "$tier" != first ] && [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
   echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the Native AOT binary."
 fi
-# Once more, because the end of the output is what one reads first.
+# Print the failures again, because the end of the output is read first.
 cat "$work/failures"
 [ ! -d "$DENGINE_TEST_LOGS" ] || find "$DENGINE_TEST_LOGS" -mindepth 1 -maxdepth 1 -exec echo "The logs of a failed test's nodes:" {} \;
 [ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${FILTER:-Size!=Long}"

@@ -1,18 +1,18 @@
-# Sourced by .ci/run and .ci/release-check: fetches the programs of others that tests run. What is on PATH already is left alone, except kubectl.
-# Each function says what it could not get, and returns 1.
+# Sourced by .ci/run and .ci/release-check. Fetches the third-party programs that tests run. Programs that are already on PATH are left alone, except kubectl.
+# On failure, each function reports what it could not get, and returns 1.
 
 tools=$PWD/artifacts/tools
 export PATH=$tools/preferred:$PATH:$tools/usr/bin:$tools/conda/bin NODE_PATH=$PWD/artifacts/npm/node_modules
 
 lacks() { echo "$1 is missing, and cannot be fetched: $2" >&2; return 1; }
 
-# Runs apt-get, and once more with fresh lists.
+# Runs apt-get. If that fails, updates the package lists and retries.
 apt_get() {
   local command=(env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300)
   { "${command[@]}" "$@" || { "${command[@]}" update && "${command[@]}" "$@"; }; } >/dev/null 2>&1
 }
 
-# Installs those of Debian's packages that are missing: install_packages PACKAGE ...
+# Installs the given Debian packages if they are missing: install_packages PACKAGE ...
 install_packages() {
   local package missing=()
   for package in "$@"; do [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package"); done
@@ -24,7 +24,7 @@ install_packages() {
 # install_program PROGRAM PACKAGE
 install_program() { command -v "$1" >/dev/null || install_packages "$2"; }
 
-# Installs a package of conda-forge, and asks no other channel: conda_install PACKAGE
+# Installs a package from conda-forge, and from no other channel: conda_install PACKAGE
 conda_install() {
   local verb=create
   [ ! -d "$tools/conda" ] || verb=install
@@ -42,7 +42,7 @@ unpack_program() {
 
 need_etcd() { unpack_program etcd etcd-server etcd && unpack_program etcdctl etcd-client etcd; }
 
-# Debian has no servers of Kubernetes.
+# Debian does not package the Kubernetes servers.
 need_kubernetes() {
   command -v kube-apiserver >/dev/null && command -v kube-controller-manager >/dev/null && command -v kubeadm >/dev/null && return 0
   echo "installing Kubernetes 1.34"
@@ -78,7 +78,7 @@ need_browser() {
 
 need_etcd_clients() {
   install_packages python3-etcd3 python3-etcd3gw patroni postgresql && install_program npm npm || return 1
-  [ -d "$NODE_PATH/etcd3" ] || npm install --prefix artifacts/npm --ignore-scripts --silent etcd3@1.1.2 || lacks etcd3 "npm has failed"
+  [ -d "$NODE_PATH/etcd3" ] || npm install --prefix artifacts/npm --ignore-scripts --silent etcd3@1.1.2 || lacks etcd3 "npm failed"
 }
 
 # Unpacks Debian's C, C++ and TLS libraries for arm64 into a directory, with package lists of its own: need_arm64_libraries DIRECTORY

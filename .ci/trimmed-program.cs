@@ -1,4 +1,4 @@
-// What an application with PublishTrimmed or PublishAot may use: a configuration section, a JSON state machine, a service, a leader's service and a client.
+// Exercises the features that an application with PublishTrimmed or PublishAot may use: a configuration section, a JSON state machine, a service, a leader service and a client.
 // See test-packages.sh.
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 
 NativeRules.Check();
 
-// The second start replays the log of the first.
+// The second run replays the log of the first.
 for (int start = 1; start <= 2; start++)
 {
     HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
@@ -68,7 +68,7 @@ class Counter(IReplicated<Tally> tally, EmbeddedEngine engine, DEngineClient sto
         IServiceClient pantry = store.Service("pantry", AppJson.Default.Options);
         Counts counts = await pantry.SendAsync(new Store("cr\u00e8me"), stoppingToken);
         ServiceEvent first = await pantry.ReadEventsAsync(default, stoppingToken).FirstAsync(stoppingToken);
-        if (!first.Is(out Stored? stored) || counts.ByName[stored.Name] != sum) throw new InvalidOperationException("The service has counted otherwise.");
+        if (!first.Is(out Stored? stored) || counts.ByName[stored.Name] != sum) throw new InvalidOperationException("The service returned an unexpected event or count.");
         await engine.WriteSnapshotAsync(Stream.Null, stoppingToken);
         Console.WriteLine($"ada: {(await store.GetJsonAsync("sum", AppJson.Default.Int32, Consistency.Linearizable, stoppingToken))?.Value}");
         lifetime.StopApplication();

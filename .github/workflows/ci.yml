@@ -40,7 +40,7 @@ jobs:
         id: sdk
         with:
           global-json-file: global.json
-      # A release never changes, so it is built only when the list of releases or the SDK does.
+      # A release never changes, so it is built only when the list of releases or the SDK changes.
       - uses: actions/cache@v5
         if: matrix.stages == 'remainder' || contains(matrix.stages, 'released')
         with:
@@ -54,7 +54,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A native file needs the C library that it was linked with, or a later one. So Linux builds in a container of Ubuntu 22.04.
+        # A native binary needs the C library that it was linked with, or a later one, so Linux builds in an Ubuntu 22.04 container.
         include:
           - { os: ubuntu-24.04, container: "buildpack-deps:jammy" }
           - { os: ubuntu-24.04-arm, container: "buildpack-deps:jammy" }
@@ -69,9 +69,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - name: The tests that need no program of Linux
+      - name: Run the tests that need no Linux programs
         run: .ci/test.sh tests/{Core,Storage,Simulation}.Tests/*.csproj
-      - name: The archive for this platform, and storage and a cluster on it
+      - name: Build the archive for this platform, and test storage and a cluster with it
         run: .ci/test-platforms.sh here
       - uses: actions/upload-artifact@v6
         with:

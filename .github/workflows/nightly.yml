@@ -32,7 +32,7 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-24.04
-    # The parts install packages of Debian 12 as root, mount small disks, and make namespaces.
+    # The parts install packages of Debian 12 as root, mount small disks, and create namespaces.
     container:
       image: buildpack-deps:bookworm
       options: --init --privileged

@@ -1,5 +1,5 @@
 # Publishes the packages, the archives, the image and the chart of a tag. docs/internals/contributing.md says what to set up first.
-# Everything is built and tested before anything is published. A job that builds may only read, and a job that publishes runs no code of the tree.
+# Everything is built and tested before anything is published. A job that builds may only read, and a job that publishes runs no code from the repository.
 name: Release
 
 on:
@@ -25,14 +25,14 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - name: Refuse a tag that is not the version
+      - name: Reject a tag that does not match the version
         id: names
         run: |
           version=$(.ci/check-tag.sh "$GITHUB_REF_NAME")
-          # The name of an image has no capitals.
+          # Image names must be lowercase.
           printf '%s\n' "version=$version" "registry=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_OUTPUT"
 
-  # Leaves the archive of `make dist` for each platform, after it has run a cluster on it.
+  # Uploads the `make dist` archive for each platform, after running a cluster with it.
   ci:
     needs: names
     permissions:
@@ -64,7 +64,7 @@ jobs:
     needs: names
     strategy:
       matrix:
-        # The native file is linked on its own kind of processor.
+        # The native binary is linked on its own architecture.
         include:
           - { os: ubuntu-24.04, arch: amd64 }
           - { os: ubuntu-24.04-arm, arch: arm64 }
@@ -111,7 +111,7 @@ jobs:
           path: artifacts/chart
           if-no-files-found: error
 
-  # First, because it is the likeliest to be refused: it alone needs an account, and names that are free.
+  # This runs first because it is the most likely to be rejected: only NuGet needs an account, and package names that are available.
   publish-packages:
     needs: [ci, packages, image, chart]
     runs-on: ubuntu-24.04
@@ -130,7 +130,7 @@ jobs:
         id: login
         with:
           user: ${{ vars.NUGET_USER }}
-      # The symbols go with each package. A second attempt passes over what the first has pushed.
+      # The symbols go with each package. A retry skips the packages that are already pushed.
       - run: dotnet nuget push '*.nupkg' --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
         env:
           KEY: ${{ steps.login.outputs.NUGET_API_KEY }}
@@ -164,7 +164,7 @@ jobs:
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
           helm push "dengine-$VERSION.tgz" "oci://$REGISTRY/charts"
 
-  # Last, because the release's page announces all the rest.
+  # This runs last, because the release page announces everything else.
   publish-archives:
     needs: [names, publish-image-and-chart]
     runs-on: ubuntu-24.04
