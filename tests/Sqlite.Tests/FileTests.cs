@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>What a node does with the database file that it finds at startup.</summary>
+/// <summary>Tests how a node handles the database file that it finds at startup.</summary>
 public sealed class FileTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dengine-sqlite-").FullName;

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>What an operator sees and can do while a statement that never ends has halted the database.</summary>
+/// <summary>Tests the CLI's output and the recovery steps after a statement that never ends has halted the database.</summary>
 public sealed class HaltedDatabaseTests
 {
     private const string Schema = "CREATE TABLE t (a); INSERT INTO t VALUES (1)";

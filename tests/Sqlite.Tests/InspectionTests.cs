@@ -5,7 +5,7 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>What an operator sees of a database in logs, metrics and the web UI.</summary>
+/// <summary>Tests how a database appears in logs, metrics and the web UI.</summary>
 public sealed class InspectionTests
 {
     private const string Schema = "CREATE TABLE t (a UNIQUE)";

@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>What cannot be replicated is found in the schema, before any command uses it.</summary>
+/// <summary>Constructs that cannot be replicated are detected in the schema, before any command uses them.</summary>
 public sealed class SchemaRuleTests
 {
     public static TheoryData<string, string> Unsupported => new()

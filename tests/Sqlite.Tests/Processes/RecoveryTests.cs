@@ -67,7 +67,7 @@ public sealed class RecoveryTests : IDisposable
             if (damage == "zeroed") await File.WriteAllBytesAsync(database, new byte[new FileInfo(database).Length]);
         }
 
-        // SQLite does not notice a changed value, so only the replica comparison finds it.
+        // SQLite does not detect a changed value, so only the replica comparison finds it.
         _shop.Start(node);
         await _shop.UnderLoadAsync(() => Waiting.UntilAsync(async () =>
             (await _shop.QueryAsync(node, "SELECT * FROM orders WHERE note = 'changed'")).Length == 0));

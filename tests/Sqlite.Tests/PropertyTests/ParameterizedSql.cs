@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace DEngine.Sqlite.Tests.PropertyTests;
 
 /// <summary>
-/// Runs SQL in which values are marked, as in {1}, {'tea'} and the list {(1,2)}. Replicas get them as parameters, and plain SQLite gets them as literals.
+/// Runs SQL in which values are marked, as in {1}, {'tea'} and the list {(1,2)}. Replicas get them as parameters, plain SQLite as literals.
 /// </summary>
 /// <param name="Text">The SQL with its marks.</param>
 /// <param name="Prefix">"?" for bare parameters, "?N" for numbered ones, or the prefix of named ones.</param>

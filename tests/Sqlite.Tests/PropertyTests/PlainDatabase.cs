@@ -37,8 +37,8 @@ internal sealed class PlainDatabase : IDisposable
 
     /// <param name="sql">The statements.</param>
     /// <param name="hasSucceeded">
-    /// The outcome to take for a problem that existed before, because either one is then correct. Commands can leave a full-text index outdated, and
-    /// SQLite lets a REPLACE violate a foreign key, because it only counts violations.
+    /// The outcome to use if the problem existed before the migration, because either outcome is then correct. Commands can leave a full-text index
+    /// outdated, and SQLite lets a REPLACE violate a foreign key, because it only counts violations.
     /// </param>
     public bool Migrate(string sql, bool hasSucceeded)
     {
