@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>What most tests of the log on FASTER do.</summary>
+/// <summary>Helpers shared by the tests of the FASTER log.</summary>
 internal static class FasterLogHarness
 {
     public static readonly FasterLogOptions Tiny = new() { PageBytes = 4096, PagesInMemory = 4, SegmentBytes = 8192 };
@@ -35,7 +35,7 @@ internal static class FasterLogHarness
         return batch;
     }
 
-    /// <summary>A disk with some segments of a log that has seen everything: votes, conflicts, drops, large entries.</summary>
+    /// <summary>Creates a disk with several segments of a log that has had votes, conflicts, prefix drops and large entries.</summary>
     public static SimulatedDisk MakeDisk(out LogState expected, ulong seed = 5)
     {
         var disk = new SimulatedDisk();

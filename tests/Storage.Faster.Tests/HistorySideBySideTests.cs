@@ -9,7 +9,9 @@ using DEngine.Storage.Tests;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>The store on FASTER beside the store in memory at feature level 0.2. FASTER has so little memory that most values are read from its files.</summary>
+/// <summary>
+/// Compares the FASTER store with the in-memory store at feature level 0.2. FASTER has so little memory that most values are read from its files.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed class HistorySideBySideTests : IDisposable
 {
@@ -70,7 +72,7 @@ public sealed class HistorySideBySideTests : IDisposable
             Assert.Equal(ValueOf(i), Ask(_faster, RangeOf(new RangeOptions { Revision = revisions[i] })).Pages[0].Entries.Single().Value.ToArray());
         Assert.InRange(_faster.ValueBytes, 500_000, long.MaxValue);
 
-        // Files are tidied in the background, while the store is written to.
+        // Files are compacted in the background, while the store is being written to.
         Assert.True(SpinWait.SpinUntil(
             () =>
             {
@@ -116,7 +118,7 @@ public sealed class HistorySideBySideTests : IDisposable
     private static string Show(KeyValueEntry? shown) =>
         shown is { } entry ? $"{entry.KeyText} {entry.Revision} {entry.CreateRevision} {entry.Version} {entry.Lease} {Convert.ToBase64String(entry.Value.Span)}" : "";
 
-    /// <summary>The remaining pieces, as base64.</summary>
+    /// <summary>Returns the remaining pieces of a capture, as base64.</summary>
     private static List<string> Drain(IStateCapture capture)
     {
         using (capture)
@@ -170,7 +172,7 @@ public sealed class HistorySideBySideTests : IDisposable
         _ => new StoreCommand.Transact(NextTransaction((int)_random.Next(Keys))),
     };
 
-    /// <summary>Each operation of a branch has keys of its own, for a key may change only once.</summary>
+    /// <summary>Gives each operation of a branch its own keys, because a transaction may change a key only once.</summary>
     private Txn NextTransaction(int key) =>
         Txn.If(NextCondition()).Then(NextOperation(key), Txn.If(NextCondition()).Then(NextOperation(key + 2))).Else(NextOperation(key), NextOperation(key + 2));
 
@@ -195,7 +197,7 @@ public sealed class HistorySideBySideTests : IDisposable
 
     private long NextLease() => _random.Between(1, 3);
 
-    /// <summary>Some are empty, and some larger than a page.</summary>
+    /// <summary>Returns a random value. Some values are empty, and some are larger than a page.</summary>
     private byte[] NextValue()
     {
         byte[] value = new byte[_random.Chance(0.1) ? 6000 * _random.Next(2) : _random.Next(800)];

@@ -8,7 +8,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>The public suite over the key-value store on FASTER, once with values in memory, once with most of them in files.</summary>
+/// <summary>Runs the public conformance suite on the FASTER key-value store, once with values in memory and once with most of them in files.</summary>
 public sealed class KeyValueConformanceTests
 {
     public static TheoryData<string> Cases => [.. StateMachineConformance.Cases.Select(promise => promise.Name)];
@@ -28,10 +28,10 @@ public sealed class KeyValueConformanceTests
     }
 }
 
-/// <summary>Makes stores, each in a directory of its own.</summary>
+/// <summary>Creates stores, each in its own directory.</summary>
 internal sealed class StoreFixture(FasterKeyValueOptions options) : StateMachineFixture
 {
-    /// <summary>Sixteen KiB of values in memory, files of as much, tidied up all the time.</summary>
+    /// <summary>Keeps 16 KiB of values in memory, and uses files of the same size that are compacted constantly.</summary>
     public static readonly FasterKeyValueOptions Tiny = new()
     {
         PageBytes = 4096,

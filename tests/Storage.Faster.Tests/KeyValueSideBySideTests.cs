@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>The store on FASTER beside the store in memory: the same replies, digests, reads and snapshots for the same commands.</summary>
+/// <summary>The FASTER store and the in-memory store give the same replies, digests, reads and snapshots for the same commands.</summary>
 [Trait("Size", "Medium")]
 public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
 {
@@ -142,7 +142,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         foreach (string path in Directory.GetFiles(directory.Path, "values-*"))
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            // In the middle of what values consist of.
+            // The offsets fall in the middle of the values' bytes.
             for (long at = 500; at < file.Length; at += 1000)
             {
                 file.Position = at;
@@ -168,7 +168,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         using var stop = new CancellationTokenSource();
         using var reading = new CountdownEvent(4);
         long index = 0;
-        // Threads of their own: those of a busy pool may come when all has been written.
+        // The readers get dedicated threads, because a busy thread pool might start them only after all writes have finished.
         Task[] readers = [.. Enumerable.Range(0, reading.InitialCount).Select(_ => Task.Factory.StartNew(Read, TaskCreationOptions.LongRunning))];
         for (int round = 0; round < 250; round++)
         {
@@ -182,7 +182,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
         await stop.CancelAsync();
         await Task.WhenAll(readers);
 
-        // Every state has one value in all its keys; values are large enough to be read from files.
+        // In every published state, all keys have the same value. The values are large enough to be read from files.
         void Read()
         {
             reading.Signal();

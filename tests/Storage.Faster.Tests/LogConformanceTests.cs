@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>The public suite over the log on FASTER.</summary>
+/// <summary>Runs the public conformance suite on the FASTER log.</summary>
 public sealed class LogConformanceTests
 {
     public static TheoryData<string> Cases => [.. LogStorageConformance.Cases.Select(promise => promise.Name)];
@@ -56,7 +56,7 @@ public sealed class LogConformanceTests
         public override void Crash() => _disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
     }
 
-    /// <summary>A crash here is the end of a process: what is in FASTER's memory is gone, the lock given up.</summary>
+    /// <summary>Treats a crash as the end of the process, which loses FASTER's memory and releases the directory lock.</summary>
     private sealed class RealFixture(FasterLogOptions options) : LogStorageFixture
     {
         private readonly TemporaryDirectory _directory = new();

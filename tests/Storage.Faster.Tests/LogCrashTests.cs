@@ -12,8 +12,8 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>
-/// A crash at every disk operation of a log on FASTER in turn, then the end of process or machine: what is found is always one of the states that were asked
-/// for, from the last synced one on. It is as good as for the write-ahead log because FASTER works on our device, on our thread.
+/// Crashes the process or the machine at each disk operation of a FASTER log in turn. The recovered state is always the last synced state or a
+/// later requested one. The test is as thorough as for the write-ahead log, because FASTER uses our device and runs on our thread.
 /// </summary>
 public sealed class LogCrashTests(ITestOutputHelper output)
 {
@@ -48,7 +48,7 @@ public sealed class LogCrashTests(ITestOutputHelper output)
             return $"state {_model.Find(found)}: {found}";
         }
 
-        /// <summary>The next life writes and syncs at once, and what it has synced is found.</summary>
+        /// <summary>Checks that the next incarnation can write and sync immediately, and that the synced entry is recovered.</summary>
         public override void GoOn(SimulatedDisk disk)
         {
             LogState expected = FasterLogHarness.Recover(disk);

@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>Disks that fail or are full.</summary>
+/// <summary>Tests the FASTER log on disks that fail or are full.</summary>
 public sealed class LogDeviceTests
 {
     [Fact]

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>What was durable is found as it was, or the log says that it is damaged; never anything in between (D5).</summary>
+/// <summary>Durable data is either recovered unchanged, or the log reports corruption. There is no other outcome (D5).</summary>
 public sealed class LogErrorsTests(ITestOutputHelper output)
 {
     private const string CommitFileName = "faster-log.commit";
@@ -114,7 +114,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>What the write-ahead log asks of itself (D10): whatever part of the directory is missing, the rest does not pass for the whole.</summary>
+    /// <summary>As with the write-ahead log (D10), a directory that lacks some of its files is never accepted as complete.</summary>
     [Fact]
     public void Any_files_that_are_gone_together_are_told_unless_all_are()
     {
@@ -148,7 +148,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
         Assert.Equal(before, disk.List().Select(disk.Peek));
     }
 
-    /// <summary>A real directory, copied while the log is open, its unsynced tail zeroed or cut: as a machine may find it after the power went.</summary>
+    /// <summary>Simulates a power loss by copying a real directory while the log is open, and zeroing or truncating the unsynced tail.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -162,7 +162,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             log.Write(FasterLogHarness.Batch(term: 1, first: 1, count: 30, payloadBytes: 200));
             log.Sync();
             var synced = disk.List().ToDictionary(name => name, name => new FileInfo(Path.Combine(directory.Path, name)).Length);
-            // More than memory holds, so that FASTER has to write pages that no commit speaks of.
+            // This is more than fits in memory, so FASTER has to write pages that no commit covers.
             log.Write(FasterLogHarness.Batch(term: 1, first: 31, count: 200, payloadBytes: 200));
             foreach (string name in disk.List())
             {
@@ -192,7 +192,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
         Assert.True(WriteAheadLog.IsIn(disk));
     }
 
-    /// <summary>False: what was durable is there, all of it. Anything else fails the test.</summary>
+    /// <summary>Returns true if recovery reports corruption, and false if it finds all durable data. Any other outcome fails the test.</summary>
     private static bool IsTold(SimulatedDisk disk, LogState expected)
     {
         try

@@ -11,8 +11,8 @@ using LogStep = DEngine.Storage.Tests.LogStep;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>
-/// Many lives of one log on one simulated disk. Each ends at some operation, also within its start, by a crash or a device error, with or without a loss of
-/// power. So a life builds on what the ones before it have left unsynced.
+/// Runs many incarnations of one log on one simulated disk. Each ends at a random operation, possibly during startup, with a crash or a device
+/// error, with or without a power loss. Each incarnation therefore builds on the data that earlier ones left unsynced.
 /// </summary>
 public sealed class LogLivesTests
 {
@@ -53,13 +53,13 @@ public sealed class LogLivesTests
             var found = new LogState(log.Open(entries.Add).HardState, entries);
             model.Find(found);
 
-            // A node acknowledges what its start has found.
+            // A node acknowledges the entries that it recovered at startup.
             model = new LogModel(found);
             for (int number = 0; ; number++) LogScript.Play(NextStep(model.Current, ref random), number, log, model);
         }
         catch (Exception end) when (end is SimulatedCrashException or (IOException and not StorageDamagedException))
         {
-            // The life is over.
+            // The injected fault has ended this incarnation.
         }
     }
 

@@ -19,7 +19,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>Parts of a directory that are gone, of another one, or of another time do not pass for the whole (D10, Z4).</summary>
+/// <summary>A directory with files that are missing, foreign or outdated is never accepted as complete (D10, Z4).</summary>
 public sealed class LostPartsTests
 {
     private const string CommitFileName = "faster-log.commit";
@@ -27,7 +27,7 @@ public sealed class LostPartsTests
     private static readonly NodeIdentity One = new(0x1111);
     private static readonly NodeIdentity Other = new(0x2222);
 
-    /// <summary>With entries left behind the snapshot, and with none.</summary>
+    /// <summary>Runs with entries after the snapshot, and without any.</summary>
     [Theory]
     [InlineData(false, 51)]
     [InlineData(false, 41)]
@@ -56,7 +56,7 @@ public sealed class LostPartsTests
             Assert.Equal(new HardState(3, new NodeId(1)), found.HardState);
         }
 
-        // A leader gives everything again.
+        // A leader sends all entries again.
         using (ILogStorage log = Make())
         {
             Read(log, disk);
@@ -95,14 +95,14 @@ public sealed class LostPartsTests
         Assert.Equal(before, disk.Shown().ToDictionary(file => file, disk.Peek));
         Assert.DoesNotContain(recorder.Operations, operation => operation.IsMutation);
 
-        // A reader that knows of no directory takes nothing from it.
+        // Opening the log without an owner does not clear the stored owner.
         disk.Faults = null;
         FasterLogHarness.Open(disk).Dispose();
         Assert.Throws<ForeignStorageException>(() => FasterLogHarness.Open(disk, Of(Other)));
         FasterLogHarness.Open(disk, Of(One)).Dispose();
     }
 
-    /// <summary>The commit before it would do, and knows nothing of the vote that was given with the newest.</summary>
+    /// <summary>The previous commit is still valid, but falling back to it would forget a vote that was stored with the newest one.</summary>
     [Fact]
     public void A_commit_of_which_no_copy_can_be_read_is_damage_and_one_copy_is_put_right()
     {
@@ -130,7 +130,7 @@ public sealed class LostPartsTests
         }
     }
 
-    /// <summary>Written before a log on FASTER knew of its directory, and of what had been dropped: it is the directory's that opens it first.</summary>
+    /// <summary>This FASTER log was written before the owner and the dropped prefix were stored. The first directory to open it becomes its owner.</summary>
     [Fact]
     public void A_log_that_an_earlier_version_wrote_is_opened_and_belongs_to_its_directory_from_then_on()
     {
@@ -158,7 +158,7 @@ public sealed class LostPartsTests
         Assert.True(starts.Recoveries > 60, $"{starts}");
     }
 
-    /// <summary>As a node starts: the directory first, and then its log.</summary>
+    /// <summary>Opens the directory and then its log, as a node does at startup.</summary>
     private static NodeIdentity Start(IDisk disk, ulong drawn, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));

@@ -17,7 +17,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests.Migration;
 
-/// <summary>Node 1's directory of a golden set of release 0.1.0-preview (tests/golden), for a simulated disk.</summary>
+/// <summary>Loads node 1's directory from a golden data set of release 0.1.0-preview (tests/golden) onto a simulated disk.</summary>
 internal sealed class GoldenDirectory
 {
     public static readonly DirectoryOwner Owner = new("dengine", new NodeId(1));
@@ -40,7 +40,7 @@ internal sealed class GoldenDirectory
             entry.DataStream.ReadExactly(bytes);
             if (entry.Name == (set == "restored" ? "backup.tsv" : $"{set}.tsv")) Keys = Encoding.UTF8.GetString(bytes);
 
-            // Without most of a segment's preallocated zeros, which every crash would copy.
+            // Most of a segment's preallocated zeros are left out, because every simulated crash would copy them.
             if (entry.Name.StartsWith($"{set}/1/", StringComparison.Ordinal)) Files[Path.GetFileName(entry.Name)] = bytes[..Math.Min(bytes.Length, 40 << 10)];
         }
     }
@@ -76,7 +76,7 @@ internal sealed class GoldenDirectory
     }
 
     /// <summary>Migrates and opens as a node does, and asserts that every key is there with its revision.</summary>
-    /// <returns>What else the node would start with.</returns>
+    /// <returns>A description of the rest of the recovered state.</returns>
     public string Start(IDisk disk)
     {
         Migrate(disk);

@@ -108,7 +108,7 @@ public sealed class MigrationFaultTests
 
         public override string Recover(SimulatedDisk disk)
         {
-            // The old release reads the identity first, and refuses one that it cannot read. Without the file it would go on.
+            // The old release reads the identity file first, and rejects one that it cannot read. If the file were missing, it would continue.
             bool isRefusedByOldRelease = disk.Shown().Contains(DirectoryIdentity.FileName) && disk.Peek(DirectoryIdentity.FileName).AsSpan().IndexOf("DENGIID1"u8) < 0;
             Assert.True(isRefusedByOldRelease || golden.IsUntouched(disk));
             Assert.Equal(uninterrupted, golden.Start(disk));
