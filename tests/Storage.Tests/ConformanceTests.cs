@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>The public suite over every storage that this package has.</summary>
+/// <summary>Runs the public conformance suite on every log storage in this package.</summary>
 public sealed class ConformanceTests
 {
     private static readonly WriteAheadLogOptions Tiny = new() { SegmentBytes = 4096, ZeroAheadBytes = 4096 };
@@ -64,7 +64,7 @@ public sealed class ConformanceTests
         public override void Crash() => _disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
     }
 
-    /// <summary>A crash here is the end of a process: the object is left as it is, its lock given up.</summary>
+    /// <summary>Treats a crash as the end of the process: the log object is abandoned, and the directory lock is released.</summary>
     private sealed class RealFixture(WriteAheadLogOptions options) : LogStorageFixture
     {
         private readonly TemporaryDirectory _directory = new();

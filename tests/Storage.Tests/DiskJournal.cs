@@ -2,7 +2,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>Writes down what is changed on a disk from now on, as "write 1.log" or "sync ." for the directory, and lets chosen changes go wrong.</summary>
+/// <summary>Records each later change to a disk, such as "write 1.log" or "sync ." for the directory, and can make chosen changes fail.</summary>
 internal sealed class DiskJournal : IDiskFaults
 {
     private readonly Func<string, DiskFault>? _decide;
@@ -11,11 +11,11 @@ internal sealed class DiskJournal : IDiskFaults
 
     public List<string> Changes { get; } = [];
 
-    /// <summary>Every change that begins with these words goes wrong.</summary>
+    /// <summary>Creates a journal that fails every change whose description begins with the given words.</summary>
     public static DiskJournal Failing(SimulatedDisk disk, string words, DiskFaultKind kind, int keptBytes = 0) =>
         new(disk, change => change.StartsWith(words, StringComparison.Ordinal) ? new DiskFault(kind, keptBytes) : DiskFault.None);
 
-    /// <summary>A segment's name without what all have in common.</summary>
+    /// <summary>Returns a segment's name without the common prefix and the leading zeros.</summary>
     public static string Short(string file) => file.StartsWith("wal-0", StringComparison.Ordinal) ? file[4..].TrimStart('0') : file;
 
     public static string FilesOf(SimulatedDisk disk) => string.Join(' ', disk.Shown().Select(Short));

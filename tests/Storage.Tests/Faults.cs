@@ -4,11 +4,12 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests;
 
 /// <summary>
-/// Every operation of some kinds from one on, until taken away. A full disk spares the copy of term and vote once it is there: it is written in place.
+/// Fails every operation of the given kinds from an ordinal onward, until it is removed. A full disk does not affect an existing hard-state file,
+/// because that file is overwritten in place.
 /// </summary>
 internal sealed class FaultFrom(long ordinal, DiskFault fault, params DiskOperationKind[] kinds) : IDiskFaults
 {
-    /// <summary>The first opening of a log makes the copy by its first few operations.</summary>
+    /// <summary>The ordinal from which the hard-state file exists. A new log creates the file in its first few operations.</summary>
     public const long CopyIsThereFrom = 8;
 
     public DiskFault Before(in DiskOperation operation) =>

@@ -10,14 +10,14 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>Logs of which a part is garbage, and what peers give for it.</summary>
+/// <summary>Helpers that corrupt part of a log, and that build the repairs which peers would send.</summary>
 internal static class GappedLog
 {
-    /// <summary>The entry that was at an index before the damage.</summary>
+    /// <summary>Returns the entry that was at an index before the corruption.</summary>
     public static Entry Original(long index) => StorageUnderTest.MakeEntry(1 + (index / 40), index, 40);
 
-    /// <summary>Overwrites up to 400 bytes anywhere in what the log knows to be durable.</summary>
-    /// <returns>False: there is not so much.</returns>
+    /// <summary>Overwrites up to 400 bytes at a random position in the part of the log that is known to be durable.</summary>
+    /// <returns>False if the chosen segment has too few durable bytes.</returns>
     public static bool Damage(SimulatedDisk disk, ref DeterministicRandom random)
     {
         var replay = new LogReplay(disk, default, new WriteAheadLogOptions());
@@ -32,7 +32,7 @@ internal static class GappedLog
         return true;
     }
 
-    /// <summary>All that is missing between what precedes the gap and what is behind it.</summary>
+    /// <summary>Returns a batch that repairs all entries between the intact prefix and the entries after the gap.</summary>
     public static PersistBatch Filling(List<Entry> sound, IReadOnlyList<Entry> behind)
     {
         var batch = new PersistBatch { Ticket = 2, Recovery = RecoveryReason.None, FilledThrough = behind[^1].Index };
@@ -41,7 +41,7 @@ internal static class GappedLog
         return batch;
     }
 
-    /// <summary>As a long fill is written: its end, which ends the recovery, comes with the last part.</summary>
+    /// <summary>Splits a repair into parts, as a long repair is written. Only the last part ends the recovery.</summary>
     public static IEnumerable<PersistBatch> InParts(PersistBatch whole, int size)
     {
         for (int from = 0; from < whole.Fills.Count; from += size)

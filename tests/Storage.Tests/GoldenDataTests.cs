@@ -17,8 +17,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests;
 
 /// <summary>
-/// The data of every published version, as files in tests/corpus/data: each later version opens it and finds what was written. A new version adds a directory
-/// of its own (DENGINE_REWRITE_GOLDEN=1) and never changes an older one.
+/// The data of every published version is stored in tests/corpus/data, and each later version must open it and find what was written. A new
+/// version adds its own directory (DENGINE_REWRITE_GOLDEN=1) and never changes an older one.
 /// </summary>
 public sealed class GoldenDataTests
 {
@@ -55,7 +55,7 @@ public sealed class GoldenDataTests
         foreach (string name in disk.Shown()) Assert.Equal(File.ReadAllBytes(Path.Combine(directory, name)), disk.Peek(name));
     }
 
-    /// <summary>Every kind of entry, a vote, a cut, a snapshot and the drop that follows it.</summary>
+    /// <summary>Writes a directory with every kind of entry, a vote, a truncation, a snapshot and the drop that follows it.</summary>
     private static SimulatedDisk Written()
     {
         var disk = new SimulatedDisk();

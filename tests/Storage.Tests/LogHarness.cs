@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>What most tests of the log do with a simulated disk.</summary>
+/// <summary>Helpers shared by the tests of the log on a simulated disk.</summary>
 internal static class LogHarness
 {
     public static readonly WriteAheadLogOptions Tiny = new() { SegmentBytes = 4096, ZeroAheadBytes = 4096, RecycledSegmentsMax = 1 };

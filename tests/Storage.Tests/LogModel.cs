@@ -6,7 +6,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>What a log holds at one moment.</summary>
+/// <summary>The content of a log at one moment.</summary>
 internal sealed record LogState(HardState HardState, List<Entry> Entries)
 {
     public static LogState Empty => new(default, []);
@@ -17,7 +17,7 @@ internal sealed record LogState(HardState HardState, List<Entry> Entries)
         $"{Entries.Count} entries to {(Entries.Count > 0 ? Entries[^1].Position : LogPosition.Origin)}, {HardState}";
 }
 
-/// <summary>The smallest things that a crash may separate: see <see cref="ILogStorage.Write"/>.</summary>
+/// <summary>The smallest unit of a write that a crash may separate from the others. See <see cref="ILogStorage.Write"/>.</summary>
 internal sealed record LogPart(HardState? HardState = null, long? TruncateFrom = null, Entry? Entry = null, long? DropBefore = null)
 {
     public LogState After(LogState state)
@@ -38,7 +38,7 @@ internal sealed record LogPart(HardState? HardState = null, long? TruncateFrom =
 }
 
 /// <summary>
-/// What a crash right now may leave: the state that was last synced, or any later one that has been asked for, in order. Nothing else.
+/// Tracks the only states that a crash may leave: the last synced state, and each later requested state, in order.
 /// </summary>
 internal sealed class LogModel
 {
@@ -51,7 +51,7 @@ internal sealed class LogModel
 
     public LogState Current => _states[^1];
 
-    /// <summary>To be called before the storage is, as a crash may come in between.</summary>
+    /// <summary>Records a write. Call it before writing to the storage, because a crash may occur during that write.</summary>
     public void Write(PersistBatch batch)
     {
         if (batch.HardState is { } hardState) Add(new LogPart(HardState: hardState));
@@ -66,21 +66,21 @@ internal sealed class LogModel
 
     public void DropBefore(long index) => Add(new LogPart(DropBefore: index));
 
-    /// <summary>A refused batch counts for nothing.</summary>
+    /// <summary>Discards the states of a rejected batch, which has no effect.</summary>
     public void TakeBack(int states)
     {
         _states.RemoveRange(states, _states.Count - states);
         _parts.RemoveRange(states - 1, _parts.Count - states + 1);
     }
 
-    /// <summary>To be called when the storage's sync has returned.</summary>
+    /// <summary>Records a sync. Call it after the storage's sync has returned.</summary>
     public void Synced()
     {
         _states.RemoveRange(0, _states.Count - 1);
         _parts.Clear();
     }
 
-    /// <summary>Which of the states was found; fails the test when none was.</summary>
+    /// <summary>Returns the index of the allowed state that was found, and fails the test if there is none.</summary>
     public int Find(LogState found)
     {
         for (int i = 0; i < _states.Count; i++)
@@ -91,7 +91,7 @@ internal sealed class LogModel
         return -1;
     }
 
-    /// <summary>What came after that state and was lost, if anything.</summary>
+    /// <summary>Returns the part that was written after a state and then lost, or null if there is none.</summary>
     public LogPart? PartAfter(int state) => state < _parts.Count ? _parts[state] : null;
 
     private void Add(LogPart part)

@@ -25,7 +25,7 @@ internal abstract record LogStep
     public sealed record DropBefore(long Index) : LogStep;
 }
 
-/// <summary>A run of a node's log: appends, conflicts, votes, syncs, drops; the same for the same seed.</summary>
+/// <summary>A sequence of appends, conflicts, votes, syncs and drops on a node's log. The same seed gives the same sequence.</summary>
 internal sealed class LogScript
 {
     private readonly List<LogStep> _steps = [];
@@ -53,13 +53,12 @@ internal sealed class LogScript
 
     public IReadOnlyList<LogStep> Steps => _steps;
 
-    /// <summary>Plays the script on a log that has been opened, telling the model; ends early by whatever the disk throws.</summary>
+    /// <summary>Plays the script on an open log and updates the model. Any exception from the disk ends it early.</summary>
     public void Play(ILogStorage log, LogModel model)
     {
         for (int i = 0; i < _steps.Count; i++) Play(_steps[i], i, log, model);
     }
 
-    /// <summary>Plays one step.</summary>
     public static void Play(LogStep step, int number, ILogStorage log, LogModel model)
     {
         switch (step)

@@ -6,7 +6,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>The state machine suite finds snapshots that lose data, and says where to look.</summary>
+/// <summary>The state machine suite detects snapshots that lose data, and reports where to look.</summary>
 public sealed class LossySnapshotConformanceTests
 {
     public enum Flaw

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>Commands to a key-value store over few keys, so that they meet: puts, deletions, swaps that hold and swaps that do not.</summary>
+/// <summary>Generates puts, deletes, and successful and failing compare-and-swaps over few keys, so that the commands collide.</summary>
 internal static class RandomCommands
 {
     private const int Keys = 60;
@@ -26,7 +26,7 @@ internal static class RandomCommands
 
     private static byte[] KeyOf(long number) => [.. "key/"u8, (byte)(number % 7), .. new byte[number % 5], (byte)number];
 
-    /// <summary>Mostly one of a few short values, so that a swap may hold; sometimes one of some thousand bytes.</summary>
+    /// <summary>Returns mostly one of a few short values, so that a swap may succeed, and sometimes a value of several thousand bytes.</summary>
     private static byte[] ValueOf(ref DeterministicRandom random)
     {
         if (random.Chance(0.6)) return new byte[random.Next(3)];

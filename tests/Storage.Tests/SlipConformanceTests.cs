@@ -5,7 +5,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>The suite finds the habits that people bring from other Raft libraries.</summary>
+/// <summary>The conformance suite detects mistakes that come from habits with other Raft libraries.</summary>
 public sealed class SlipConformanceTests
 {
     public enum Slip

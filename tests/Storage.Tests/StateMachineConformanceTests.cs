@@ -7,7 +7,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Tests;
 
-/// <summary>The public suite over the built-in state machine.</summary>
+/// <summary>Runs the public conformance suite on the built-in state machine.</summary>
 public sealed class StateMachineConformanceTests
 {
     public static TheoryData<string> Cases => [.. StateMachineConformance.Cases.Select(promise => promise.Name)];
@@ -40,7 +40,7 @@ public sealed class StateMachineConformanceTests
         public override byte[] MakeCommand(ref DeterministicRandom random) => [(byte)random.Next(256)];
     }
 
-    /// <summary>Keeps under each command what it has drawn for it.</summary>
+    /// <summary>Uses each command as a key, and stores the ID, random number and time that it got from the context.</summary>
     private sealed class StampingMachine : IStateMachine
     {
         private readonly IStateMachine _store = new KeyValueStore();

@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Tests;
 
-/// <summary>A directory that goes with the test.</summary>
+/// <summary>A temporary directory that is deleted when it is disposed.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("dengine-storage-").FullName;

@@ -9,7 +9,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
 {
     private readonly PieceCounter _machine = new();
 
-    /// <summary>The long one is read in several buffers, and checked in several portions.</summary>
+    /// <summary>The large backup is read in several buffers, and checked in several parts.</summary>
     [Theory]
     [InlineData(10)]
     [InlineData(4 << 20)]

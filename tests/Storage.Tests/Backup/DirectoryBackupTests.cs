@@ -70,7 +70,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
         Assert.Empty(_backup);
     }
 
-    /// <param name="otherLog">What a log of another kind holds; null: there is none.</param>
+    /// <param name="otherLog">The content of a log storage other than the WAL, or null if the directory has none.</param>
     private string BackUp(PersistBatch? otherLog = null)
     {
         using var log = new MemoryLog();

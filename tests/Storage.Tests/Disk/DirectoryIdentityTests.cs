@@ -10,7 +10,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Disk;
 
 /// <summary>
-/// The identity of a data directory: made once, there as long as its log, and never that of another directory (Z4); each start is a life of its own (Z8).
+/// A data directory's identity is created once, exists as long as its log, and is never that of another directory (Z4). Each startup is a new
+/// incarnation (Z8).
 /// </summary>
 public sealed class DirectoryIdentityTests
 {
@@ -41,7 +42,7 @@ public sealed class DirectoryIdentityTests
         Assert.Equal(new NodeIdentity(1), Begin(new SimulatedDisk(), 0, hasLog: false).Directory);
     }
 
-    /// <summary>A start that ends before it has waited for the old promises leaves them as they were (R3).</summary>
+    /// <summary>A startup that ends before it has waited for the earlier promises to expire leaves the stored time unchanged (R3).</summary>
     [Fact]
     public void It_remembers_how_long_the_node_protected_a_leader()
     {
@@ -128,7 +129,7 @@ public sealed class DirectoryIdentityTests
         var damaged = Assert.Throws<StorageDamagedException>(() => Begin(disk, 8));
         Assert.Contains("cannot be read", damaged.Message, StringComparison.Ordinal);
 
-        // Without a log there is nothing that it would have stood for.
+        // Without a log, the corrupted identity identifies no data, so it can be replaced.
         Assert.Equal(8UL, Begin(disk, 8, hasLog: false).Directory.Value);
     }
 
@@ -149,7 +150,7 @@ public sealed class DirectoryIdentityTests
     private static DirectoryLife Begin(IDisk disk, ulong drawn, uint nonce = 1, bool hasLog = true) =>
         DirectoryIdentity.Begin(disk, Owner, hasLog, () => drawn, nonce);
 
-    /// <summary>A life has been told of when its start has returned; a later one counts on from there.</summary>
+    /// <summary>An incarnation counts as reported once its startup has returned. A later incarnation must continue from it.</summary>
     private sealed class Lives(int starts) : CrashScenario
     {
         private DirectoryLife _told;

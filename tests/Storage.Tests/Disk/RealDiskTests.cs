@@ -11,7 +11,7 @@ using FsCheck.Xunit;
 
 namespace DEngine.Storage.Tests.Disk;
 
-/// <summary>The real disk, and that the simulated one shows the same as long as nothing goes wrong.</summary>
+/// <summary>Tests the real disk, and that the simulated disk behaves the same as long as there are no faults.</summary>
 public sealed class RealDiskTests
 {
     [Fact]
@@ -84,7 +84,7 @@ public sealed class RealDiskTests
         Assert.Null(disk.FindFault());
     }
 
-    /// <summary>A child has a copy of every descriptor until it has become its program, and a lock belongs to all copies.</summary>
+    /// <summary>A child process has a copy of every file descriptor until it calls exec, and a lock belongs to all copies.</summary>
     [Fact]
     public async Task A_directory_is_free_at_once_although_the_application_starts_programs()
     {
@@ -145,7 +145,7 @@ public sealed class RealDiskTests
     }
 
     /// <summary>
-    /// The end of a process in the middle of its work: nothing is disposed of, nothing synced; what was handed over is there.
+    /// Simulates a process that ends in the middle of its work, without closing or syncing the log. Data that reached the OS is still there.
     /// </summary>
     [Fact]
     public void What_was_written_outlives_the_process_without_a_sync()
@@ -212,7 +212,7 @@ public sealed class RealDiskTests
         }
     }
 
-    /// <summary>Each number is one operation on one of three files; the answer is everything there is to see.</summary>
+    /// <summary>Runs one operation on one of three files for each number, and returns everything that was observed.</summary>
     private static string Play(IDisk disk, ushort[] codes)
     {
         var seen = new List<string>();

@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Disk;
 
-/// <summary>The simulated disk forgets what a real one may forget, keeps what a real one must keep, and is the same every time.</summary>
+/// <summary>The simulated disk loses what a real disk may lose, keeps what a real disk must keep, and is deterministic.</summary>
 public sealed class SimulatedDiskTests
 {
     private const int Sector = 512;

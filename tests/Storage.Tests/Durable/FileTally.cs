@@ -8,7 +8,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Tests.Durable;
 
-/// <summary>The mistakes that a <see cref="FileTally"/> can be told to make.</summary>
+/// <summary>The mistakes that a <see cref="FileTally"/> can be configured to make.</summary>
 public enum TallyMistake
 {
     None,

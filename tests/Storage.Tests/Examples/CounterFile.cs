@@ -3,7 +3,7 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Tests.Examples;
 
-/// <summary>The smallest thing that keeps a state on a disk: a number in a file that is replaced as a whole. For storage/Testing/README.md.</summary>
+/// <summary>A minimal persistent state for storage/Testing/README.md: a number in a file that is replaced atomically.</summary>
 internal sealed class CounterFile
 {
     private const string Name = "counter";
@@ -24,7 +24,7 @@ internal sealed class CounterFile
 
     public long Value { get; private set; }
 
-    /// <summary>Durable on return.</summary>
+    /// <summary>Stores the value, which is durable when the method returns.</summary>
     public void Set(long value)
     {
         using IDiskFile file = _disk.Create(NewName);

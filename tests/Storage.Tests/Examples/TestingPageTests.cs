@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Examples;
 
-/// <summary>The code of storage/Testing/README.md, compiled and run; and that it is the page's, line by line.</summary>
+/// <summary>Compiles and runs the code of storage/Testing/README.md, and checks line by line that the page matches it.</summary>
 public sealed class TestingPageTests(ITestOutputHelper output)
 {
     [Fact]
@@ -43,7 +43,7 @@ public sealed class TestingPageTests(ITestOutputHelper output)
         HashSet<string> here = [.. File.ReadLines(Path.Combine(root, "tests/Storage.Tests/Examples/TestingPageTests.cs")).Select(line => line.Trim())];
         string[] blocks = File.ReadAllText(Path.Combine(root, "storage/Testing/README.md")).Split("```");
 
-        // The first block is a whole program, which .ci/test-packages.sh runs.
+        // The first block is a complete program, which .ci/test-packages.sh runs.
         string[] code = [.. blocks.Where(block => block.StartsWith("csharp", StringComparison.Ordinal)).Skip(1).SelectMany(block => block.Split('\n')[1..])];
         Assert.NotEmpty(code);
         Assert.All(code, line => Assert.Contains(line.Trim(), here));

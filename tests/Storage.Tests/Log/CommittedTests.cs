@@ -9,7 +9,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>Up to where the log remembers to be committed: never more than is durable, and nothing where part of the log may be another's (D11).</summary>
+/// <summary>
+/// The stored commit index never exceeds what is durable, and is unknown if part of the log may have been replaced by another log (D11).
+/// </summary>
 public sealed class CommittedTests
 {
     private const int HalfBytes = HardStateFile.SlotBytes / 2;
@@ -28,7 +30,7 @@ public sealed class CommittedTests
         Assert.Equal(5, Committed(disk));
         using (WriteAheadLog log = LogHarness.Open(disk))
         {
-            // Nothing is forgotten by a batch that does not know, and nothing is told of one that is not synced.
+            // A batch without a commit index does not reset the stored one, and the commit index of an unsynced batch is not stored.
             log.Write(Batch(committed: 0, Entry(1, 7)));
             log.Sync();
             log.Write(Batch(committed: 7, Entry(1, 8)));
@@ -51,7 +53,7 @@ public sealed class CommittedTests
         Assert.Equal(5, Committed(disk));
     }
 
-    /// <summary>Entries that were never committed are cut, and others are committed in their place: whichever operation the process ends at.</summary>
+    /// <summary>Uncommitted entries are truncated and others are committed in their place, with a crash at each disk operation.</summary>
     [Fact]
     public void What_was_cut_is_never_taken_for_what_is_committed()
     {
@@ -77,7 +79,7 @@ public sealed class CommittedTests
         Assert.Equal(0, Committed(disk));
     }
 
-    /// <summary>A snapshot on which the log rests is missing: the node recovers, and what follows may be another log.</summary>
+    /// <summary>If the snapshot that the log depends on is missing, the node recovers, and the entries that follow may be from another log.</summary>
     [Fact]
     public void A_recovery_that_begins_forgets_it()
     {
@@ -113,7 +115,7 @@ public sealed class CommittedTests
         Assert.Equal((RecoveryReason.Superseded, 0), (found.Recovery, found.Committed));
     }
 
-    /// <summary>An earlier version reads the first half of each place, and writes zeros where this one says what is committed.</summary>
+    /// <summary>An earlier version reads the first half of each copy, and writes zeros where this version stores the commit index.</summary>
     [Fact]
     public void Copies_of_earlier_versions_are_read_and_can_read_this_one()
     {

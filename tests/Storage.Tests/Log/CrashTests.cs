@@ -11,9 +11,8 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>
-/// A crash at every disk operation in turn, then a power loss of several kinds, recovery, a crash at every operation of the recovery, more
-/// writing, and another power loss: what is found is always one of the states that were asked for, from the last synced one on (DESIGN §5,
-/// rules 1 to 6).
+/// Crashes at each disk operation in turn, followed by several kinds of power loss, a recovery, a crash at each operation of the recovery, more
+/// writes, and another power loss. The recovered state is always the last synced state or a later requested one (DESIGN §5, rules 1 to 6).
 /// </summary>
 public sealed class CrashTests(ITestOutputHelper output)
 {
@@ -61,7 +60,7 @@ public sealed class CrashTests(ITestOutputHelper output)
             if (_model.PartAfter(_model.Find(found)) is { DropBefore: null } lost) WriteTheLostPartAgain(disk, found, lost);
         }
 
-        /// <summary>The next life writes and syncs at once, before anything else has made this one's files and names durable.</summary>
+        /// <summary>The next incarnation writes and syncs immediately, before anything else has made the previous one's files and names durable.</summary>
         private static void CheckWriteGoesOn(SimulatedDisk disk, LogState found)
         {
             if (found.Entries.Count == 0) return;
@@ -76,8 +75,8 @@ public sealed class CrashTests(ITestOutputHelper output)
         }
 
         /// <summary>
-        /// The peer sends again what was lost: the very same bytes in the same place. What stood behind it before the crash must not be reached
-        /// through it (BUGS D7), not even when everything unsynced survives this time.
+        /// The peer resends the lost part, so the same bytes are written at the same position. The records that followed it before the crash must not
+        /// become reachable through it (BUGS D7), even if all unsynced data survives this time.
         /// </summary>
         private void WriteTheLostPartAgain(SimulatedDisk disk, LogState found, LogPart lost)
         {

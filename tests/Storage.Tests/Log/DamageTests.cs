@@ -14,15 +14,16 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>
-/// Damage to what was once durable is never taken for a torn tail, and never for an entry (DESIGN §5 rules 1 and 2, BUGS D8 and D14).
+/// Corruption of data that was durable is never mistaken for a torn tail or for an entry (DESIGN §5 rules 1 and 2, BUGS D8 and D14).
 /// </summary>
 public sealed class DamageTests(ITestOutputHelper output)
 {
     private static readonly WriteAheadLogOptions OneSegment = new() { SegmentBytes = 1 << 20, ZeroAheadBytes = 4096 };
 
     /// <summary>
-    /// Anywhere: the checksums say which bit it is, and it is put right, on disk too, and no peer is asked for anything. But for the last group in a recycled
-    /// file: a write of several sectors that was torn may look like that as well, so it is given up, and said (flipped bits, seed 1711).
+    /// The checksums identify the flipped bit, so it is repaired, on disk too, without help from a peer. One exception is the last group in a recycled
+    /// file: a torn write of several sectors can look the same, so that group is discarded and reported (flipped bits, seed 1711). The other
+    /// exception is a record that is too long to repair.
     /// </summary>
     [Theory]
     [InlineData(1)]
@@ -69,7 +70,8 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// More than a bit: what precedes it is there, term and vote are known, and the log says that it is incomplete until a peer has given it the rest.
+    /// If more than one bit is corrupted, the preceding entries, the term and the vote are still recovered. The log reports that it is incomplete
+    /// until a peer has sent the rest.
     /// </summary>
     [Theory]
     [InlineData(1)]
@@ -93,7 +95,7 @@ public sealed class DamageTests(ITestOutputHelper output)
             Assert.Equal(after.HardState, found.HardState);
             if (recovery.Recovery == RecoveryReason.None)
             {
-                // What it hit was behind the end of its segment's records.
+                // The garbage landed after the last record of its segment.
                 Assert.True(found.IsSameAs(after));
                 harmless++;
                 continue;
@@ -113,7 +115,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         Assert.True(isolated > 150);
     }
 
-    /// <summary>Whatever an opening is at when it ends: the next one knows as well that the log is incomplete, and gives what precedes the damage.</summary>
+    /// <summary>Wherever Open is interrupted, the next Open also reports an incomplete log, and returns the entries before the corruption.</summary>
     [Fact]
     public void A_crash_while_damage_is_being_marked_hides_nothing()
     {
@@ -125,7 +127,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         CrashWhileOpening(disk, after.HardState);
     }
 
-    /// <summary>The same where only the copy of term and vote can say them: no crash leaves neither.</summary>
+    /// <summary>Here only the hard-state file can supply the term and vote, and no crash may lose them from both that file and the log.</summary>
     [Fact]
     public void A_crash_while_damage_is_being_marked_leaves_term_and_vote()
     {
@@ -224,12 +226,12 @@ public sealed class DamageTests(ITestOutputHelper output)
         using (WriteAheadLog log = LogHarness.Open(disk, OneSegment)) LogHarness.Append(log, term: 1, firstIndex: 1, count: 6);
         byte[] bytes = disk.Peek(SegmentName.Of(1));
         int total = (int)RecordHeader.TotalBytes(40);
-        // A whole valid record, and what it is chained to, behind the end: the same bytes two places further.
+        // Copies a valid record and the record that it is chained to after the end of the log, two positions further on.
         disk.Poke(SegmentName.Of(1), SegmentHeader.Bytes + (6 * total), bytes.AsSpan(SegmentHeader.Bytes + (4 * total), 2 * total));
         Assert.Equal(6, LogHarness.Recover(disk).Entries.Count);
     }
 
-    /// <summary>A client keeps a copy of a log in a value: sound records, but not of this place.</summary>
+    /// <summary>A client may store a copy of a log in a value. Those records are valid, but not at this position.</summary>
     [Fact]
     public void A_payload_that_holds_records_of_a_log_does_not_make_a_torn_tail_look_like_damage()
     {
@@ -251,7 +253,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         var random = new DeterministicRandom(1);
         disk.PowerLoss(ref random, PowerLossPolicy.KeepEverything);
 
-        // Lost: the first record of the group and the beginning of the second, so that its payload is looked at as if it might hold records.
+        // Erases the group's first record and the beginning of the second, so that the second one's payload is searched for records.
         disk.Poke(SegmentName.Of(1), SegmentHeader.Bytes + (3 * total), new byte[total + 16]);
         LogState found = LogHarness.Recover(disk, out LogRecovery recovery);
         Assert.Equal(3, found.Entries.Count);
@@ -306,7 +308,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         Assert.Contains("does not match its header", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Nothing behind its first record could bear witness, so its header has to.</summary>
+    /// <summary>No later record can reveal that the segment is foreign, so its header has to.</summary>
     [Fact]
     public void A_last_segment_of_another_log_is_damage_though_it_holds_one_group_only()
     {
@@ -355,7 +357,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         return disk;
     }
 
-    /// <summary>Every byte of the log that means something, in order, and where the last synced group begins in the last file.</summary>
+    /// <summary>Crashes at each operation of Open, and checks that the next Open reports the corruption and finds the same entries and vote.</summary>
     private void CrashWhileOpening(SimulatedDisk disk, HardState voted)
     {
         LogState expected = LogHarness.Recover(disk.Copy());
@@ -413,7 +415,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         return recovery;
     }
 
-    /// <summary>What a leader does: sends what is missing, and the node says that it is as good as any.</summary>
+    /// <summary>Writes the missing entries and ends the recovery, as happens when a leader sends them.</summary>
     private static void GiveBack(SimulatedDisk disk, LogState found, LogState whole)
     {
         using WriteAheadLog log = LogHarness.Open(disk);
@@ -434,7 +436,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         log.Sync();
     }
 
-    /// <summary>One that is too long to be put right.</summary>
+    /// <summary>Returns whether the offset is in a record that is too long for a bit flip to be repaired.</summary>
     private static bool IsInLongRecord(SimulatedDisk disk, string file, long offset)
     {
         bool isFound = false;

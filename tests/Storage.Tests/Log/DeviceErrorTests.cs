@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>A device error is final for the instance, and only for it (DESIGN §5 rule 5, BUGS D12).</summary>
+/// <summary>A device error makes the log instance unusable, but not a later instance (DESIGN §5 rule 5, BUGS D12).</summary>
 public sealed class DeviceErrorTests(ITestOutputHelper output)
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class DeviceErrorTests(ITestOutputHelper output)
         output.WriteLine($"{failures} device errors");
     }
 
-    /// <summary>Seeds 758 and 3495 of the simulator: the name that could be seen was on no platter, and the power took the whole log.</summary>
+    /// <summary>In simulator seeds 758 and 3495, the file's name was visible but not durable, and a power loss removed the entire log.</summary>
     [Fact]
     public void What_is_written_after_a_failed_directory_sync_and_a_new_start_is_durable_in_name_too()
     {
@@ -66,7 +66,7 @@ public sealed class DeviceErrorTests(ITestOutputHelper output)
         disk.Faults = new FaultFrom(0, new DiskFault(DiskFaultKind.IoError), DiskOperationKind.Sync);
         Assert.Throws<IOException>(log.Sync);
 
-        // The process is gone; the machine is not, and shows the next one bytes that are on no platter.
+        // Only the process ends, so the next process reads bytes from the page cache that are not on the disk.
         disk.Faults = null;
         disk.ProcessCrash();
         LogState found = LogHarness.Recover(disk);

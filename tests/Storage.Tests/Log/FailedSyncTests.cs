@@ -9,8 +9,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>
-/// Memory-first: a device fails while acknowledged entries are not synced, and the system drops them although the machine runs on. The next start has to know
-/// (invariants D6 and Y1).
+/// With MemFirst, a device can fail while acknowledged entries are not synced, and the OS then drops them although the machine keeps running.
+/// The next startup has to detect this (invariants D6 and Y1).
 /// </summary>
 public sealed class FailedSyncTests
 {
@@ -23,7 +23,7 @@ public sealed class FailedSyncTests
         WriteUnsynced(disk, MemoryFirst, new FaultFrom(0, new DiskFault(DiskFaultKind.IoError), DiskOperationKind.Sync));
         Assert.Equal((5, RecoveryReason.UnsyncedLost), StartAfterDrop(disk, MemoryFirst));
 
-        // Of the next loss there is no word yet.
+        // After the recovery has ended, the next startup reports no loss.
         EndRecovery(disk, MemoryFirst);
         Assert.Equal((5, RecoveryReason.None), Start(disk, MemoryFirst));
     }
@@ -37,7 +37,7 @@ public sealed class FailedSyncTests
         WriteUnsynced(disk, options, new FaultFrom(0, new DiskFault(DiskFaultKind.IoError), Enum.GetValues<DiskOperationKind>()));
         Assert.True(note.IsThere);
 
-        // It is repaired and mounted again: what it shows is what had been synced.
+        // The disk is repaired and mounted again, and has only the synced data.
         LogHarness.LoseEverythingUnsynced(disk);
         Assert.Equal((5, RecoveryReason.UnsyncedLost), Start(disk, options));
         Assert.False(note.IsThere);
@@ -45,7 +45,7 @@ public sealed class FailedSyncTests
         Assert.Equal((5, RecoveryReason.None), Start(disk, options));
     }
 
-    /// <summary>The process is killed, and the next one fails to sync what it has found: at each operation of its start, and of the start after it.</summary>
+    /// <summary>The process is killed, and the next one fails before it has synced what it found. Each operation of two startups fails in turn.</summary>
     [Theory]
     [InlineData(DiskFaultKind.IoError)]
     [InlineData(DiskFaultKind.CrashBefore)]

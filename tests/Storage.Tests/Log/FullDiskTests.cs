@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>"Full" refuses one batch and nothing else (DESIGN §5 rule 5, BUGS D17).</summary>
+/// <summary>A full disk rejects one batch and has no other effect (DESIGN §5 rule 5, BUGS D17).</summary>
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private static readonly DiskOperationKind[] Extending = [DiskOperationKind.Create, DiskOperationKind.Write, DiskOperationKind.Rename];
@@ -91,7 +91,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         Assert.Equal(index + 19, LogHarness.Recover(disk).Entries.Count);
     }
 
-    /// <summary>The caller that ends a log has to know that its note is missing: part of it may be there, and is torn (seed 4649).</summary>
+    /// <summary>The caller of Finish has to know that the shutdown record is missing, because a torn part of it may be on the disk (seed 4649).</summary>
     [Fact]
     public void An_end_without_room_for_its_note_says_so_and_has_everything()
     {
@@ -190,7 +190,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>A crash right after the refusal finds nothing of the batch; then the same step again.</summary>
+    /// <summary>Plays a step. If it is rejected, checks that a crash at that moment recovers none of the batch, and then retries the step.</summary>
     private static int PlayThroughRefusal(LogStep step, int number, WriteAheadLog log, LogModel model, SimulatedDisk disk)
     {
         int states = model.States.Count;
@@ -211,7 +211,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The copy of term and vote, once it is there, is written in place.</summary>
+    /// <summary>Once the hard-state file exists, it is overwritten in place.</summary>
     private static bool IsInPlace(in DiskOperation operation) =>
         operation.Kind == DiskOperationKind.Write && operation.File == HardStateFile.Name && operation.Ordinal >= FaultFrom.CopyIsThereFrom;
 

@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>The copy of term and vote: what tears it and what damages it are two things.</summary>
+/// <summary>The hard-state file distinguishes a torn write from corruption.</summary>
 public class HardStateFileTests
 {
     private const int PlaceBytes = HardStateFile.SlotBytes;
@@ -42,7 +42,7 @@ public class HardStateFileTests
         }
     }
 
-    /// <summary>The older place, written over the newer one, proves itself; believed, it would take a vote back.</summary>
+    /// <summary>The older slot has a valid checksum even when it overwrites the newer one. Accepting it would revoke a vote.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -60,7 +60,7 @@ public class HardStateFileTests
         Assert.Equal(3, again.Read()?.Term);
     }
 
-    /// <summary>The log's record of the vote is lost, and its copy has landed in the other place: that is all that is left of the vote (E1).</summary>
+    /// <summary>The log's record of the vote is lost, and its copy was written to the wrong slot, which is the only remaining trace of it (E1).</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -82,7 +82,7 @@ public class HardStateFileTests
         Assert.Null(copy.Read());
         Assert.Equal(vote, copy.Newest);
 
-        // The log's end is missed now, and the copy is damaged: the node does not start (D5).
+        // The end of the log is now known to be missing and the hard-state file is corrupted, so the node does not start (D5).
         Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
 
         static void Vote(WriteAheadLog log, HardState vote)
@@ -107,8 +107,8 @@ public class HardStateFileTests
     }
 
     /// <summary>
-    /// Seed 706820: a place that the first process failed to sync can be read, for the system still has it in memory. The second process meets a full disk
-    /// before it has written all of that place again.
+    /// Seed 706820: a slot that the first process failed to sync is readable, because the OS still has it in memory. The second process hits a full
+    /// disk before it has completely rewritten that slot.
     /// </summary>
     [Fact]
     public void A_place_that_an_earlier_process_failed_to_sync_is_written_again()
@@ -128,7 +128,7 @@ public class HardStateFileTests
         Assert.True(last.Exists);
     }
 
-    /// <summary>Seed 81377: two places of one disk at once, each of which alone would have been told by the other.</summary>
+    /// <summary>Seed 81377: two places on one disk are corrupted together, and each would have revealed corruption of the other alone.</summary>
     [Fact]
     public void A_torn_looking_end_beside_a_damaged_copy_is_taken_for_damage()
     {
@@ -150,7 +150,7 @@ public class HardStateFileTests
         Assert.Contains(HardStateFile.Name, refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The file is as it was before, but for its newest version, which is in the other place.</summary>
+    /// <summary>Restores the earlier content of the file, and writes its newest version to the wrong slot.</summary>
     private static void Misplace(SimulatedDisk disk, byte[] before)
     {
         byte[] after = disk.Peek(HardStateFile.Name);
@@ -159,7 +159,7 @@ public class HardStateFileTests
         disk.Poke(HardStateFile.Name, PlaceBytes - newest, after.AsSpan(newest, PlaceBytes));
     }
 
-    /// <summary>The n-th operation of a kind goes wrong, counted from 1.</summary>
+    /// <summary>Fails the n-th operation of a kind, counted from 1.</summary>
     private sealed class NthFault(DiskOperationKind kind, int n, DiskFault fault) : IDiskFaults
     {
         private int _count;

@@ -13,13 +13,14 @@ using static DEngine.Storage.Tests.GappedLog;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>What damage had taken from a log is put back, and the log is what it was, whatever crash comes in between (Y5).</summary>
+/// <summary>Repairing the entries that corruption has destroyed restores the original log, despite any crash in between (Y5).</summary>
 public sealed class LogFillTests(ITestOutputHelper output)
 {
     private const int Entries = 120;
 
     /// <summary>
-    /// Anywhere: entries that are put back with what is behind them are the log as it was before; where its end is in doubt, nothing is said to be behind.
+    /// Wherever the gap is, the repaired entries and those after the gap form the original log. If the log's end is uncertain, no entries are
+    /// reported after the gap.
     /// </summary>
     [Fact]
     public void A_filled_gap_leaves_the_log_as_it_was()
@@ -37,7 +38,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
                 continue;
             }
 
-            // Again and again: neither an opening nor a change of term makes it forget what is behind.
+            // Neither a reopening nor a change of term makes the log forget the entries after the gap.
             log.Write(new PersistBatch { Ticket = 1, HardState = new HardState(7, new NodeId(1)) });
             log.Sync();
             log.Dispose();
@@ -60,7 +61,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// The segment with the gap goes, and the one with what has filled it stays: what a snapshot does not cover is there, and the log opens (seed 2671).
+    /// The segment with the gap is dropped, and the one with its repair stays. The log opens, and has all entries after the snapshot (seed 2671).
     /// </summary>
     [Fact]
     public void A_log_whose_gap_was_filled_loses_nothing_by_a_drop_anywhere()
@@ -94,7 +95,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Damage, healed, and damaged again, and only then a drop: what had filled the first gap, whose segment goes, does not hide what follows it.
+    /// The log is corrupted and repaired twice before a drop. The repair of the first gap, whose segment is dropped, must not hide later entries.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -129,8 +130,8 @@ public sealed class LogFillTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Three leaders: what the second had put in the place of the first one's entries is lost, and the third one's follows on that. It is not joined to what
-    /// the first had left there, though the indices would fit.
+    /// There are three leaders. The entries with which the second replaced those of the first are lost, and the third leader's entries follow the
+    /// lost ones. They are not joined to the first leader's entries, although the indexes would fit.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -167,7 +168,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         Assert.Equal(new LogPosition(3, 21), recovery.Behind?[0].Position);
     }
 
-    /// <summary>A leader's entry takes the place of what is behind the gap: the gap may not be filled any more, and the log is what the leader gave.</summary>
+    /// <summary>Once a leader's entry replaces the entries after the gap, the gap can no longer be repaired, and the log ends with that entry.</summary>
     [Fact]
     public void What_a_leader_gives_takes_the_place_of_what_is_behind_the_gap()
     {
@@ -207,7 +208,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         Assert.Null(recovery.Behind);
     }
 
-    /// <summary>At whatever operation of opening, filling and going on the process ends: the next start has everything, or can be filled again.</summary>
+    /// <summary>After a crash while opening, repairing or appending, the next startup has all entries or can be repaired again.</summary>
     [Theory]
     [InlineData(31)]
     [InlineData(32)]
@@ -254,7 +255,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         return log.Open(sound.Add);
     }
 
-    /// <returns>False: there is no gap that could be filled.</returns>
+    /// <returns>False if there is no gap that can be repaired.</returns>
     private static bool TryHeal(SimulatedDisk disk, bool isMendedByLeader)
     {
         LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
@@ -297,7 +298,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
 
         public override string Recover(SimulatedDisk disk)
         {
-            // A torn sector, which real disks do not leave: then nothing says any more that the log lacked nothing before, and a leader has to mend it.
+            // After a torn sector, which real disks do not produce, nothing shows that the log was complete before, so a leader has to repair it.
             _isCopyTorn |= _isDamaged && new HardStateFile(disk).Read() is null;
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             log.Dispose();

@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>Looking at a log finds what opening it would find, and changes nothing.</summary>
+/// <summary>Inspecting a log finds what opening it would find, and changes nothing.</summary>
 public sealed class LogInspectionTests
 {
     [Theory]

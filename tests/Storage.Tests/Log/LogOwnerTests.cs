@@ -12,7 +12,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>A log belongs to a directory, and is refused in another one before anything is changed (Z4).</summary>
+/// <summary>A log belongs to one directory, and is rejected in another before anything is changed (Z4).</summary>
 public sealed class LogOwnerTests
 {
     private static readonly NodeIdentity One = new(0x1111);
@@ -34,7 +34,7 @@ public sealed class LogOwnerTests
         Assert.Equal(One, WriteAheadLog.OwnerOf(disk));
     }
 
-    /// <summary>Files of two directories mixed: the newest segment, or the copy of term and vote, is another one's.</summary>
+    /// <summary>The files of two directories are mixed: a segment or the hard-state file comes from another directory.</summary>
     [Theory]
     [InlineData("wal-0000000000000002.log")]
     [InlineData("hard-state")]
@@ -85,7 +85,7 @@ public sealed class LogOwnerTests
         Assert.True(starts.Recoveries > 60, $"{starts}");
     }
 
-    /// <summary>Log and copy were put back to an earlier time, and the file that counts the directory's lives was not (Z4).</summary>
+    /// <summary>The log and the hard-state file were restored from an earlier time, but the file that counts incarnations was not (Z4).</summary>
     [Theory]
     [InlineData(2, RecoveryReason.Superseded)]
     [InlineData(1, RecoveryReason.None)]
@@ -100,7 +100,7 @@ public sealed class LogOwnerTests
         Assert.Equal(expected, log.Open(_ => { }).Recovery);
     }
 
-    /// <summary>As a node starts: the directory first, and then its log.</summary>
+    /// <summary>Opens the directory and then its log, as a node does at startup.</summary>
     private static DirectoryLife Start(IDisk disk, ulong drawn, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));

@@ -9,7 +9,7 @@ using FsCheck.Xunit;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>Any sequence of calls, against a list.</summary>
+/// <summary>Compares the log with a list, for arbitrary sequences of calls.</summary>
 public sealed class LogPropertyTests
 {
     [Property(MaxTest = 150, StartSize = 10, EndSize = 120)]
@@ -18,7 +18,7 @@ public sealed class LogPropertyTests
     [Property(MaxTest = 150, StartSize = 10, EndSize = 120)]
     public void Any_sequence_with_power_losses_in_between_leaves_a_state_from_the_last_synced_one_on(uint[] codes) => Play(codes, crash: true);
 
-    /// <summary>Each number is one call: its low digits say which, the rest how much.</summary>
+    /// <summary>Makes one call for each number. The number is hashed to choose the call and its argument.</summary>
     private static void Play(uint[] codes, bool crash)
     {
         var disk = new SimulatedDisk();

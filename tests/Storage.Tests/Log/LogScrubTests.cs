@@ -14,7 +14,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>Damage to the log of a running node is found and got rid of, and no crash on the way hides it (Y4).</summary>
+/// <summary>The scrub detects and removes corruption in the log of a running node, and no crash during that process hides it (Y4).</summary>
 public sealed class LogScrubTests(ITestOutputHelper output)
 {
     private const int Piece = 700;
@@ -27,7 +27,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         long durable = 0;
         for (long sequence = 1; disk.Exists(SegmentName.Of(sequence)); sequence++) durable += disk.Peek(SegmentName.Of(sequence)).Length;
 
-        // Of the copy of term and vote only what is durable is looked at, so it is synced first.
+        // Only durable content of the hard-state file is checked, so the first pass syncs it.
         Pass(log);
         disk.Faults = NoChange();
         (List<ScrubStep> news, long bytes) = Pass(log);
@@ -55,7 +55,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Wherever it is: once the entries of that segment are dropped, the damage is gone with it, and the log goes on.</summary>
+    /// <summary>Wherever the corruption is, it is gone once the entries of its segment are dropped, and the log remains usable.</summary>
     [Fact]
     public void A_damaged_segment_leaves_with_its_entries()
     {
@@ -91,7 +91,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         Assert.True(dropped > 150);
     }
 
-    /// <summary>Entries that were superseded, and are never reached again, do not keep a damaged segment.</summary>
+    /// <summary>Entries that were superseded, and are never read again, do not keep a corrupted segment from being dropped.</summary>
     [Fact]
     public void A_damaged_segment_of_superseded_entries_leaves_too()
     {
@@ -106,7 +106,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
             Damage(disk, SegmentName.Of(2), 700, 60);
             long through = Pass(log).News.Max(step => step.DropThrough);
 
-            // What follows has taken the place of the rest, in a segment that is sound.
+            // Later entries in an intact segment have replaced everything after this index.
             Assert.Equal(19, through);
             log.Write(new PersistBatch { Ticket = 2, DropBefore = through + 1 });
             Assert.Empty(Pass(log).News);
@@ -145,7 +145,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Half of a refused write must not make the copy worthless (found by the simulator, seed 53).</summary>
+    /// <summary>The remains of a rejected write must not invalidate the hard-state file (found by the simulator, seed 53).</summary>
     [Fact]
     public void A_write_of_term_and_vote_that_found_no_room_leaves_nothing_once_it_has_succeeded()
     {
@@ -189,8 +189,8 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// At whatever operation of finding, putting right or dropping the process ends: all entries are there, or the next start says that some are not; and the
-    /// node's term and vote are known.
+    /// After a crash at any operation of detecting, repairing or dropping, either all entries are present or the next startup reports that some are
+    /// missing. The node's term and vote are always known.
     /// </summary>
     [Theory]
     [InlineData(1, 900, 1)]
@@ -216,7 +216,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         return log;
     }
 
-    /// <summary>The damaged segment has to wait for the gap before it; nothing is written meanwhile.</summary>
+    /// <summary>The corrupted segment has to wait until the gap before it is closed, and nothing is written in the meantime.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -257,7 +257,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         return (SegmentName.Of(replay.Segments[segment].Sequence), random.Next(replay.Segments[segment].End));
     }
 
-    /// <summary>What an emptied log drops is what a snapshot covers, and its next entry follows that, whether or not its files are sound.</summary>
+    /// <summary>An emptied log drops the entries that a snapshot covers, and continues after the snapshot, whether or not its files are intact.</summary>
     [Fact]
     public void A_damaged_log_that_begins_anew_behind_a_snapshot_is_read_again()
     {
@@ -299,7 +299,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         0, new DiskFault(DiskFaultKind.CrashBefore), DiskOperationKind.Write, DiskOperationKind.Create, DiskOperationKind.Delete, DiskOperationKind.Rename,
         DiskOperationKind.SetLength, DiskOperationKind.Sync);
 
-    /// <summary>A file that is there and whose sectors the device does not give any more.</summary>
+    /// <summary>Fails every read of an existing file, like a device with unreadable sectors.</summary>
     private sealed class ReadFault(string file) : IDiskFaults
     {
         public DiskFault Before(in DiskOperation operation) =>

@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>What is written beside the log, so that an end that goes missing is missed, costs a group no sync.</summary>
+/// <summary>Recording the log's end in the hard-state file, so that a missing tail is detected, costs a group commit no extra sync.</summary>
 public sealed class LogSyncCountTests
 {
     [Fact]

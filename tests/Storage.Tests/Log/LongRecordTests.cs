@@ -12,8 +12,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>
-/// The longer a record, the likelier its checksum takes garbage for one flipped bit: of 1 MiB, once in 512 cases. So long ones are lost, never guessed (D5).
-/// Garbage that is made to look like that stands for the 512.
+/// The longer a record is, the more likely its checksum makes garbage look like one flipped bit: for 1 MiB, in one of 512 cases. Long records are
+/// therefore treated as lost, and never repaired (D5). These tests construct such garbage instead of trying 512 times.
 /// </summary>
 public sealed class LongRecordTests
 {
@@ -64,8 +64,8 @@ public sealed class LongRecordTests
     }
 
     /// <summary>
-    /// Two damages that each look like the same flipped bit leave the checksum right, as any garbage does once in 2^32 cases. That is the limit of a checksum,
-    /// and the simulator does not draw it. With any other bit the record is lost.
+    /// Two corruptions that each look like the same flipped bit leave the checksum correct, as any garbage does in one of 2^32 cases. That is a limit
+    /// of checksums, and the simulator does not generate it. With any other bit, the record is lost.
     /// </summary>
     [Theory]
     [InlineData(0, RecoveryReason.None)]
@@ -90,7 +90,7 @@ public sealed class LongRecordTests
         Assert.Equal((recovery, 0), (found.Recovery, found.Repairs));
     }
 
-    /// <summary>What is made to look like a flipped bit does: without the limit it would be "put right".</summary>
+    /// <summary>Checks that the constructed garbage does look like a flipped bit, so that it would be "repaired" without the size limit.</summary>
     [Fact]
     public void The_garbage_looks_like_one_flipped_bit()
     {
@@ -119,7 +119,7 @@ public sealed class LongRecordTests
         File.WriteAllBytes(file, Imitate(File.ReadAllBytes(file), offset, RecordHeader.TotalBytes(payloadBytes), seed));
     }
 
-    /// <summary>A sector of a record becomes garbage that looks like a bit turned over in its payload.</summary>
+    /// <summary>Replaces a sector of a record with garbage that looks like one flipped bit in its payload.</summary>
     private static byte[] Imitate(byte[] segment, long offset, long total, int seed)
     {
         byte[] damaged = [.. segment];

@@ -10,8 +10,8 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>
-/// Real files, some of which are gone or cut short: a log that ends before what was made durable is damaged, whatever is missing, and a vote that was durable
-/// is never forgotten in silence (D5, D10).
+/// Uses real files, some of which are missing or truncated. A log that ends before its durable end is corrupted, whatever is missing, and a
+/// durable vote is never silently forgotten (D5, D10).
 /// </summary>
 public sealed class LostPartsTests
 {
@@ -58,7 +58,8 @@ public sealed class LostPartsTests
     }
 
     /// <summary>
-    /// A place that was marked as lost says where the log ended then. When that end has gone too, what is written there later still says that the log is whole.
+    /// A region that is marked as lost records where the log ended at that time. If that end is lost too, records written there later can still
+    /// mark the log as complete.
     /// </summary>
     [Fact]
     public void A_log_that_is_cut_short_behind_older_damage_can_be_mended()
@@ -91,7 +92,7 @@ public sealed class LostPartsTests
         }
     }
 
-    /// <summary>The note that the first segments may go was in the last one, which has gone too (seed 89627).</summary>
+    /// <summary>The drop record for the first segments was in the last segment, which is missing too (seed 89627).</summary>
     [Fact]
     public void A_log_that_has_lost_the_note_of_a_drop_is_opened_again_and_again()
     {
@@ -119,7 +120,7 @@ public sealed class LostPartsTests
         for (int opening = 0; opening < 2; opening++) Assert.Equal(RecoveryReason.None, Open(directory, out _).Recovery);
     }
 
-    /// <summary>The last group that was synced has no witness in the log; the copy of term and vote bears witness for it.</summary>
+    /// <summary>No later record shows that the last group was synced, so the hard-state file has to.</summary>
     [Fact]
     public void Damage_to_the_last_synced_group_is_not_taken_for_a_torn_tail()
     {
@@ -155,7 +156,7 @@ public sealed class LostPartsTests
         Assert.Equal(before.Order(), Directory.GetFiles(directory.Path).Order());
     }
 
-    /// <summary>Nothing says any more how far the log went, nor in which term the node has voted last.</summary>
+    /// <summary>Without that file, nothing shows how far the log went, or in which term the node last voted.</summary>
     [Theory]
     [InlineData(-1)]
     [InlineData(0)]
@@ -190,7 +191,7 @@ public sealed class LostPartsTests
 
     private static TemporaryDirectory Filled(int seed) => Filled(seed, stopAt: 0, out _);
 
-    /// <summary>300 entries in 60 synced batches over several segments, term 6 from entry 251 on; ended without a clean stop.</summary>
+    /// <summary>Writes 300 entries in 60 synced batches over several segments, with term 6 from entry 251, and no graceful shutdown.</summary>
     private static TemporaryDirectory Filled(int seed, long stopAt, out byte[] copy)
     {
         copy = [];
@@ -234,12 +235,12 @@ public sealed class LostPartsTests
 
     private static string[] Segments(TemporaryDirectory directory) => [.. Directory.GetFiles(directory.Path, "wal-*.log").Order()];
 
-    /// <summary>Overwrites the last record of a segment, which is one of term and vote, with garbage.</summary>
+    /// <summary>Overwrites the last record of a segment, which is a hard state record, with garbage.</summary>
     private static void Damage(string segment, int seed)
     {
         byte[] all = File.ReadAllBytes(segment);
 
-        // A note has no stamp, so it ends with 8 zeros.
+        // A control record has no stamp, so it ends with 8 zeros.
         int end = (Array.FindLastIndex(all, value => value != 0) + 16) & ~7;
         using FileStream file = File.OpenWrite(segment);
         file.Position = end - RecordHeader.Bytes;

@@ -14,12 +14,12 @@ using static DEngine.Storage.Tests.GappedLog;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>A damaged log has been mended, by peers or by a leader, and a snapshot takes part of it away: what is left opens, wherever a crash comes.</summary>
+/// <summary>A corrupted log that peers or a leader have repaired still opens after part of it is dropped for a snapshot, despite any crash.</summary>
 public sealed class MendedLogTests
 {
     private const int Entries = 120;
 
-    /// <summary>With many changes of term the segment ends while the node recovers, so that old segments lie behind the gap.</summary>
+    /// <summary>Many term changes fill the segment while the node recovers, so that there are closed segments after the gap.</summary>
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 0)]
@@ -63,7 +63,7 @@ public sealed class MendedLogTests
         Assert.True(mended > logs * 3 / 4);
     }
 
-    /// <summary>The segments of a filled gap go one after the other.</summary>
+    /// <summary>The segments of a repaired gap are removed one at a time.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public void No_crash_while_a_filled_gap_is_dropped_keeps_the_log_from_opening()
@@ -73,8 +73,8 @@ public sealed class MendedLogTests
     }
 
     /// <summary>
-    /// A node that recovers loses more, so nothing is put back. The damaged segment is dropped before a leader has sent the rest, and what was behind the
-    /// damage stays for the time being: it counts for nothing (seed 584).
+    /// A node that is already recovering loses more, so peers repair nothing. The corrupted segment is dropped before a leader has sent the rest.
+    /// The entries after the corruption remain on disk for now, but are ignored (seed 584).
     /// </summary>
     [Theory]
     [InlineData(0, 0)]

@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>A program that was taken back to an earlier version, where the cluster uses what is new already.</summary>
+/// <summary>Tests a binary that was rolled back to an earlier version after the cluster had started to use newer features.</summary>
 public sealed class NewerLevelTests
 {
     [Fact]

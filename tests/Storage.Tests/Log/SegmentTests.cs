@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal;
 
-/// <summary>Rotation, dropping, recycling, and what the segments look like on disk (DESIGN §5 rules 4 and 7).</summary>
+/// <summary>Tests rotation, dropping, recycling, and the on-disk format of segments (DESIGN §5 rules 4 and 7).</summary>
 public sealed class SegmentTests
 {
     [Fact]
@@ -31,7 +31,7 @@ public sealed class SegmentTests
         Assert.InRange(changes, 2, 5);
     }
 
-    /// <summary>Found by a random sequence: with nothing to drop, the call returned without a sync.</summary>
+    /// <summary>A random sequence found that the call returned without a sync if there was nothing to drop.</summary>
     [Fact]
     public void What_was_written_before_a_drop_is_durable_after_it_also_when_nothing_is_dropped()
     {
@@ -142,7 +142,7 @@ public sealed class SegmentTests
         Assert.Equal(0x8A9136AAu, Crc32C.Compute(new byte[32]));
     }
 
-    /// <summary>The bytes of docs/internals/wal-format.md: a change here is a change of the format and needs a new version.</summary>
+    /// <summary>Checks the bytes in docs/internals/wal-format.md. Any change here is a format change, and needs a new version.</summary>
     [Fact]
     public void The_format_on_disk_is_the_documented_one()
     {

@@ -10,7 +10,9 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.Migration;
 
-/// <summary>What the migration makes of a write-ahead log of release 0.1.0-preview. The golden directories are tested in Storage.Faster.Tests, for both logs.</summary>
+/// <summary>
+/// Tests the migration of a write-ahead log of release 0.1.0-preview. Storage.Faster.Tests tests the golden directories of both logs.
+/// </summary>
 public sealed class OldLogTests
 {
     private static readonly WriteAheadLogOptions Options = new() { ZeroAheadBytes = 4096, BootId = 8 };

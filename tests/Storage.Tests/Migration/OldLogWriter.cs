@@ -29,7 +29,7 @@ internal sealed class OldLogWriter
 
     public string Segment => SegmentName.Of(_sequence);
 
-    /// <summary>Where the next record begins in <see cref="Segment"/>.</summary>
+    /// <summary>The offset in <see cref="Segment"/> at which the next record begins.</summary>
     public long End => _end;
 
     public long Address => (_sequence << 32) | _end;
@@ -86,7 +86,7 @@ internal sealed class OldLogWriter
         return this;
     }
 
-    /// <summary>A snapshot without keys, with session 1 that remembers the reply to its request 5.</summary>
+    /// <summary>Writes a snapshot without keys, in which session 1 has the reply to its request 5.</summary>
     public OldLogWriter Snapshot(long term, long index)
     {
         List<byte> file = [.. "ENGSNAP1"u8, .. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(term)];

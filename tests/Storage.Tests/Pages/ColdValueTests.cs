@@ -13,7 +13,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A store without a cache, whose keys were written in another order than their own. A read may take long, so a step does only a few.</summary>
+/// <summary>Uses a store without a cache, whose keys were not written in key order. A read may be slow, so each step does only a few.</summary>
 public sealed class ColdValueTests : IDisposable, IPageReads
 {
     private const int Keys = 3000, ReadsPerStepMax = 8;
@@ -137,7 +137,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         return page == _unreadablePage ? throw new IOException("Input/output error") : new DiskPageReads(_disk).Read(page, offset, bytes);
     }
 
-    /// <returns>The reads of all steps.</returns>
+    /// <returns>The total number of reads in all steps.</returns>
     private int RunSteps(Func<bool> step)
     {
         int first = _reads;

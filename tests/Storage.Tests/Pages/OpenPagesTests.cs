@@ -26,7 +26,7 @@ public sealed class OpenPagesTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    /// <summary>Only a file that is open can be read without its name.</summary>
+    /// <summary>After the files are deleted, only those that are still open can be read.</summary>
     [Theory]
     [InlineData(16)]
     [InlineData(Pages)]

@@ -9,7 +9,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A paged store with tiny pages and next to no cache, beside the store in memory. It has more and longer keys than the simulator's.</summary>
+/// <summary>
+/// Compares a paged store that has tiny pages and almost no cache with the in-memory store. It uses more and longer keys than the simulator.
+/// </summary>
 public sealed class PagedStoreBesideMemoryTests : IDisposable
 {
     private const int Keys = 600;
@@ -93,7 +95,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
         Assert.Equal(Drain(_memory.Capture()), Drain(_paged.Capture()));
     }
 
-    /// <summary>The length of some takes two bytes.</summary>
+    /// <summary>Some keys are long enough that their length takes two bytes.</summary>
     private static string KeyOf(long number) => $"k{number:000}".PadRight(number % 50 == 7 ? 1100 : number % 10 == 3 ? 200 : 4, '-');
 
     private static List<string> Drain(IStateCapture capture)

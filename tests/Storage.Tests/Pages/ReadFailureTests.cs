@@ -20,7 +20,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A read that the system refuses destroys nothing, and starts a repair if the error stays. The directory has a log, a checkpoint, and several pages.</summary>
+/// <summary>
+/// A read error destroys nothing, and starts a repair if it persists. The directory has a log, a checkpoint and several pages.
+/// </summary>
 public sealed class ReadFailureTests : IDiskFaults, IDisposable
 {
     private const int Entries = 40, ValueBytes = 500, StoredBytes = PageWriter.ChecksumBytes + ValueBytes;
@@ -255,7 +257,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Assert.True(node.Store.HasFailedReads);
     }
 
-    /// <summary>Each reader comes to the value of key 2.</summary>
+    /// <summary>Runs the named reader. Each reader reaches the value of key 2.</summary>
     private static void Read(Storages node, string reader)
     {
         switch (reader)
@@ -284,7 +286,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         }
     }
 
-    /// <summary>The page is written anew without a peer, and the next start reads all values.</summary>
+    /// <summary>Checks that the first page is rewritten without a peer, and that the next startup reads all values.</summary>
     private void AssertScrubMendsFirstPage(Storages node)
     {
         Read(node, "scrub");
@@ -300,7 +302,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     private void Wear(long offset, int bytes) => _fails = operation =>
         operation.Kind == DiskOperationKind.Read && operation.File == FirstPage && operation.Offset < offset + bytes && offset < operation.Offset + operation.Length;
 
-    /// <summary>What a start opens.</summary>
+    /// <summary>The storage objects that a node opens at startup.</summary>
     private sealed class Storages : IDisposable
     {
         public Storages(SimulatedDisk disk, long cacheBytes = 0)
@@ -334,7 +336,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
             while (work.HasWork) _ = work.Step();
         }
 
-        /// <returns>What the last one has found that memory can repair.</returns>
+        /// <returns>The last recheck's description of what can be repaired from memory.</returns>
         public string? Recheck(int times = 3)
         {
             ReadRecheck? last = null;
@@ -346,7 +348,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
             return last?.Rewritten;
         }
 
-        /// <returns>How many values there are.</returns>
+        /// <returns>The number of values.</returns>
         public int ReadAll()
         {
             List<KeyValueRecord> all = [];
@@ -354,7 +356,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
             return all.Count;
         }
 
-        /// <summary>One pass over all files.</summary>
+        /// <summary>Runs one scrub pass over all files.</summary>
         public List<ScrubStep> Scrub()
         {
             List<ScrubStep> steps = [];

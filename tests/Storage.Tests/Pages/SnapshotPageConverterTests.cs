@@ -21,7 +21,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A whole snapshot comes from a leader or a backup to a disk that cannot hold it twice.</summary>
+/// <summary>A full snapshot arrives from a leader or a backup on a disk that cannot hold it twice.</summary>
 [Trait("Size", "Medium")]
 public sealed class SnapshotPageConverterTests
 {
@@ -63,7 +63,7 @@ public sealed class SnapshotPageConverterTests
         Assert.Equal(sent.Bytes, disk.Peek(SnapshotName.Of(sent.Id.Last)));
     }
 
-    /// <summary>Pages of short values take more than the snapshot, which shows only while they are written.</summary>
+    /// <summary>Pages of short values take more space than the snapshot, which becomes apparent only while they are written.</summary>
     [Fact]
     public void A_state_whose_pages_do_not_fit_is_not_sent_over_and_over_and_is_taken_when_there_is_room()
     {
@@ -93,7 +93,7 @@ public sealed class SnapshotPageConverterTests
         Assert.Empty(disk.List());
     }
 
-    /// <param name="isSamePosition">The node's own checkpoint is replaced, as when its state is damaged.</param>
+    /// <param name="isSamePosition">Whether the node's own checkpoint is replaced, as happens when its state is corrupted.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -179,7 +179,7 @@ public sealed class SnapshotPageConverterTests
         return (found.Restore is null ? 0 : applier.ComputeDigest(), found.History);
     }
 
-    /// <summary>A whole snapshot of a store with history and a lease.</summary>
+    /// <summary>A full snapshot of a store with history and a lease.</summary>
     private sealed record Sent(byte[] Bytes, SnapshotId Id, ulong Digest)
     {
         public static Sent Of(int keys, int valueBytes, FeatureLevel level, bool hasMembers = true)
@@ -206,7 +206,7 @@ public sealed class SnapshotPageConverterTests
         }
     }
 
-    /// <summary>What a node with pages does on its snapshots' thread.</summary>
+    /// <summary>Does the work of the snapshot thread of a node with pages.</summary>
     private sealed class Receiver : IDisposable
     {
         private readonly PageFiles _files;
@@ -226,7 +226,7 @@ public sealed class SnapshotPageConverterTests
         public Applier Applier { get; }
 
         /// <summary>Asks how much the node has, and sends the rest.</summary>
-        /// <returns>The node's last answer.</returns>
+        /// <returns>The node's last response.</returns>
         public SnapshotResult? Receive(Sent sent)
         {
             SnapshotResult? result = Do(new SnapshotRequest.Store(sent.Id, 0, SnapshotBytes.CopyOf([])));
@@ -255,7 +255,7 @@ public sealed class SnapshotPageConverterTests
         }
     }
 
-    /// <summary>A node takes one state and then the next, each with room for little more than itself.</summary>
+    /// <summary>A node receives one state and then the next, each with little more free space than its own size.</summary>
     private sealed class Transfer(Sent first, Sent next) : CrashScenario
     {
         private int _taken;

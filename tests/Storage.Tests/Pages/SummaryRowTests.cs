@@ -5,7 +5,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>Bytes that are no rows are refused as invalid data, with no other exception, even if the summary's checksum was right.</summary>
+/// <summary>Bytes that are not valid rows are rejected as invalid data, never with another exception, even if the checksum was correct.</summary>
 public sealed class SummaryRowTests
 {
     private static readonly int[] ValueLengths = [0, 32, 33, 5000];
@@ -72,7 +72,7 @@ public sealed class SummaryRowTests
         return bytes[..(Row.Write(bytes, row, address: 1) - 1)];
     }
 
-    /// <summary>Uses each row as the loading of a checkpoint does.</summary>
+    /// <summary>Reads the rows, and uses each one as loading a checkpoint does.</summary>
     private static List<Row> Read(byte[] summary, int? slots = null)
     {
         var page = new Page(1, slots ?? ValueLengths.Length);

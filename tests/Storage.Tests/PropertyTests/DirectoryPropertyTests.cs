@@ -3,7 +3,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.PropertyTests;
 
-/// <summary>Data directories with random files missing, damaged or out of date.</summary>
+/// <summary>Tests data directories with random files that are missing, corrupted or outdated.</summary>
 public sealed class DirectoryPropertyTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.PropertyTests;
 
-/// <summary>Logs that are written at random, on disks that refuse, fail and lose power.</summary>
+/// <summary>Tests logs that are written at random, on disks that fill up, fail and lose power.</summary>
 public sealed class LogWritingPropertyTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.PropertyTests;
 
-/// <summary>A start reads logs that were written without the engine, or damaged at random.</summary>
+/// <summary>Tests how startup reads logs that were written without the engine, or corrupted at random.</summary>
 public sealed class ReplayPropertyTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using OwnIo;
 
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>Five raw nodes, of which three form the cluster, on a network that loses, delays and parts. It records what callers are told.</summary>
+/// <summary>Five raw nodes, three of which form the initial cluster, on a network with loss, delays and partitions. Records the callers' results.</summary>
 internal sealed class ChangingCluster(int seed) : IDisposable
 {
     public static readonly uint[] All = [1, 2, 3, 4, 5];
@@ -23,7 +23,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
 
     public bool HasFaults { get; set; }
 
-    /// <summary>Additions of 1 with the sum that each was told, and reads with the sum that each saw. The sum of an unknown outcome is null.</summary>
+    /// <summary>Each addition of 1 with the sum that it returned, and each read with the sum that it saw. The sum of an unknown outcome is null.</summary>
     public List<(bool IsRead, TimeSpan Began, TimeSpan Ended, long? Sum)> History { get; } = [];
 
     public RawNode this[uint id] => _running[id].Node;
@@ -44,7 +44,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
         Start(id);
     }
 
-    /// <summary>Gives an order at changing nodes until it is done. Faults pause if that takes long, because an order needs a majority that answers.</summary>
+    /// <summary>Retries an admin request at random nodes until it is done. Faults pause if that takes long, because it needs a responsive majority.</summary>
     public void Order(Func<RawNode, TimeSpan, RawRequest> order)
     {
         TimeSpan began = Now;
@@ -64,7 +64,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
         for (TimeSpan end = Now + duration; Now < end;) Step();
     }
 
-    /// <summary>Ends the history.</summary>
+    /// <summary>Stops the nodes, and records the outcomes of the pending requests.</summary>
     public void Dispose()
     {
         foreach ((RawNode node, _) in _running.Values) node.Dispose();

@@ -33,7 +33,7 @@ internal sealed class ClockedCluster : IDisposable
     /// <summary>How far each wall clock is ahead, by node id.</summary>
     public TimeSpan[] ClockErrors { get; }
 
-    /// <summary>Of every message.</summary>
+    /// <summary>The delay of every message.</summary>
     public TimeSpan Delay { get; set; }
 
     public long EntriesPerSnapshot { get; init; } = 100_000;
@@ -72,7 +72,7 @@ internal sealed class ClockedCluster : IDisposable
         RunUntil(() => this[id].LeaderId == id);
     }
 
-    /// <summary>The times that the leader's state machine is given for a command.</summary>
+    /// <summary>Proposes a command, and returns the times that the leader's state machine received for it.</summary>
     public Times Ask()
     {
         RawRequest request = this[_candidate].Propose(_machines[_candidate - 1].Encode(0), Now);
@@ -81,7 +81,7 @@ internal sealed class ClockedCluster : IDisposable
         return TimesAt(_candidate);
     }
 
-    /// <summary>Those of the last command that a node has applied.</summary>
+    /// <summary>Returns the times of the last command that a node has applied.</summary>
     public Times TimesAt(uint id) => _machines[id - 1].State;
 
     public void Run(TimeSpan duration)

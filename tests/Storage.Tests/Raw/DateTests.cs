@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>The date that a state machine is given when wall clocks are wrong (L5).</summary>
+/// <summary>Tests the date that a state machine receives when wall clocks are wrong (L5).</summary>
 public sealed class DateTests
 {
     private static readonly TimeSpan Year = TimeSpan.FromDays(365), Tolerance = TimeSpan.FromMilliseconds(150);
@@ -88,7 +88,7 @@ public sealed class DateTests
         for (int i = 0; i < 50; i++) cluster.Ask();
         cluster.Start(3);
 
-        // The commands follow one another too closely for the entry of an idle leader, which would bring the date too.
+        // The commands follow each other too closely for an idle leader's entry, which would also carry the date.
         for (int i = 0; i < 10; i++)
         {
             ClockedCluster.Times times = cluster.Ask();

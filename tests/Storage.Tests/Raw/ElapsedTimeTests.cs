@@ -1,9 +1,9 @@
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>What a state machine sees of the time in which its cluster was idle (L4).</summary>
+/// <summary>Tests how much of a cluster's idle time a state machine sees as elapsed time (L4).</summary>
 public sealed class ElapsedTimeTests
 {
-    /// <summary>It ends long after the last entry that an idle leader writes, so that the log alone does not have it all.</summary>
+    /// <summary>The idle period ends long after the last entry that an idle leader writes, so that the log alone does not cover all of it.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(21.9);
 
     [Theory]
@@ -27,7 +27,7 @@ public sealed class ElapsedTimeTests
         Assert.InRange(elapsed, Idle + (cluster.Now - restarted) - TimeSpan.FromSeconds(2.3), cluster.Now - asked);
     }
 
-    /// <summary>The leader dies before the follower is back, so only the third node can tell the follower the time.</summary>
+    /// <summary>The leader dies before the follower is back, so the follower can learn the time only from the third node.</summary>
     [Fact]
     public void A_follower_that_restarts_and_leads_loses_no_time_in_which_there_was_a_leader()
     {
@@ -54,7 +54,7 @@ public sealed class ElapsedTimeTests
         cluster.Start(2);
         cluster.Run(TimeSpan.FromSeconds(0.5));
 
-        // The other voter forgets what it has heard.
+        // The other voter restarts, and so forgets the time that it has received.
         cluster.Kill(1, 3);
         cluster.Start(3);
         cluster.Elect(2);

@@ -81,8 +81,8 @@ public sealed class RawMemberTests
     }
 
     /// <summary>
-    /// Each sum places its operation in the order: the addition that made it, and then the reads that saw it. That order has to respect real time, and each sum
-    /// that no caller was told needs an unknown addition of its own that had begun by then.
+    /// Each sum determines the position of its operations: first the addition that produced it, then the reads that saw it. That order has to respect
+    /// real time, and each sum that no addition returned needs its own addition with an unknown outcome that had begun by then.
     /// </summary>
     private static void AssertLinearizable(List<(bool IsRead, TimeSpan Began, TimeSpan Ended, long? Sum)> history)
     {

@@ -6,7 +6,7 @@ using OwnIo;
 
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>The raw node, driven by the code of examples/own-io.</summary>
+/// <summary>Tests the raw node, driven by the code of examples/own-io.</summary>
 public sealed class RawNodeTests
 {
     private static readonly RawNodeOptions Alone = new() { NodeId = 1, Voters = [1] };

@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>What can be read is saved from a directory on which no node may start, and the backup says what may be missing.</summary>
+/// <summary>A backup of a directory on which no node can start saves all readable data, and reports what may be missing.</summary>
 public sealed class DamagedDirectoryBackupTests
 {
     [Fact]

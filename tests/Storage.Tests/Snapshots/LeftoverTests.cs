@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>Files of snapshots that no start needs (S3).</summary>
+/// <summary>Tests snapshot files that no startup needs (S3).</summary>
 public sealed class LeftoverTests
 {
     [Theory]
@@ -25,7 +25,7 @@ public sealed class LeftoverTests
         while (work.HasWork) work.Step();
         Assert.Equal(isKept, disk.List().Any(SnapshotName.IsPart));
 
-        // A sender that goes on after all is told where.
+        // A sender that continues after all receives the offset to resume from.
         work.Add(new SnapshotRequest.Store(sent, 100, SnapshotBytes.CopyOf(new byte[100])));
         Assert.Equal(isKept ? 200 : 0, Assert.IsType<SnapshotResult.Stored>(work.Step()).NextOffset);
     }

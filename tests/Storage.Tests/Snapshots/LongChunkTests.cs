@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>In a long chunk of a snapshot one bit is put right only where the state's digest has the last word (D5).</summary>
+/// <summary>A flipped bit in a long snapshot chunk is repaired only if the state's digest can confirm the repair (D5).</summary>
 public sealed class LongChunkTests
 {
     private const string Name = "snapshot";
@@ -44,7 +44,7 @@ public sealed class LongChunkTests
         }
     }
 
-    /// <summary>Garbage that looks like one flipped bit: the state does not come to its digest, so the snapshot is damaged and not wrong.</summary>
+    /// <summary>The garbage looks like one flipped bit. The state does not match its digest, so the snapshot is reported as corrupted, not invalid.</summary>
     [Fact]
     public void Garbage_in_a_long_chunk_of_the_state_does_not_come_to_its_digest()
     {

@@ -13,7 +13,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A start has lost the snapshot at entry 20, on which its log rests. Later the snapshot can be read again.</summary>
+/// <summary>A startup finds that the snapshot at entry 20, on which its log depends, is lost. Later the snapshot is readable again.</summary>
 public sealed class ReturnedSnapshotTests : IDisposable
 {
     private static readonly LogPosition Snapshot = new(1, 20);
@@ -69,7 +69,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
         Assert.Equal((RecoveryReason.Damaged, Snapshot), (found.Storage.Recovery, found.Snapshot.Last));
     }
 
-    /// <summary>Elections fill a segment, so the cut is in one that has no entry, and the drop leaves only that one.</summary>
+    /// <summary>Elections fill a segment, so the truncate record is in a segment without entries, and the drop leaves only that segment.</summary>
     [Fact]
     public void An_older_snapshot_does_not_end_the_recovery_when_the_entries_that_were_cut_are_dropped()
     {

@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>What it costs to read snapshots for peers: the time of one step, and the room of files that are open.</summary>
+/// <summary>Tests the cost of reading snapshots for peers: the duration of one step, and the disk space held by open files.</summary>
 public sealed class SentSnapshotTests : IDiskFaults, IDisposable
 {
     private const int Portion = 1000;
@@ -44,7 +44,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
         _disk.Dispose();
     }
 
-    /// <summary>A leader that hears nothing of a read for an election timeout takes its disk for one that hangs.</summary>
+    /// <summary>A leader that gets no result from a read for an election timeout assumes that its disk hangs.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -105,7 +105,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
         Assert.Equal(0, Assert.IsType<SnapshotResult.BytesRead>(Read(2, _older, Length, Length)).Bytes.Length);
     }
 
-    /// <summary>Windows refuses to rename over an open file.</summary>
+    /// <summary>Windows does not allow renaming over an open file.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -117,7 +117,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
         Assert.Equal(1, _openAtRename);
     }
 
-    /// <summary>The scrub would look for the file by a name that it no longer has, and the node would stop as if its device had failed.</summary>
+    /// <summary>Otherwise the scrub would look for the file by its old name, and the node would stop as if its device had failed.</summary>
     [Fact]
     public void The_scrub_leaves_a_snapshot_that_a_transfer_has_found_damaged()
     {

@@ -15,8 +15,8 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Tests.Snapshots;
 
 /// <summary>
-/// A node's whole storage: log with rotation and truncation, snapshots written and received, compaction. It crashes at every disk operation in turn, before, in
-/// the middle and after, then loses power in several ways; what it starts with again always contains everything that was durable (K2, K4, K5).
+/// Runs a node's entire storage: a log with rotation and truncation, written and received snapshots, and compaction. It crashes before, during and
+/// after each disk operation in turn, then loses power in several ways. The recovered state always has everything that was durable (K2, K4, K5).
 /// </summary>
 [Trait("Size", "Medium")]
 public sealed class SnapshotCrashTests(ITestOutputHelper output)
@@ -42,7 +42,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
         Assert.True(report.Recoveries > 2 * Entries);
     }
 
-    /// <summary>What a follower does to its disk, the same every time, and what it may rely on at any moment.</summary>
+    /// <summary>A deterministic sequence of a follower's disk operations, which tracks what the follower may rely on at each moment.</summary>
     private sealed class StorageScript : CrashScenario
     {
         private readonly List<long> _terms = [];
@@ -74,7 +74,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
             }
         }
 
-        /// <summary>Everything durable is there, and nothing that was never written.</summary>
+        /// <summary>Checks that everything durable is recovered, and nothing that was never written.</summary>
         public override string Recover(SimulatedDisk disk)
         {
             (NodeRecovery recovery, SnapshotHarness state) = SnapshotHarness.Recover(disk);
@@ -96,7 +96,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
             var batch = new PersistBatch { Ticket = 1 };
             if (_terms.Count - _state.Applier.AppliedIndex > 12 && _random.Chance(0.12))
             {
-                // A new leader's entries take the place of some that were durable here and never committed.
+                // A new leader's entries replace some that were durable here but never committed.
                 long from = _terms.Count - _random.Next(8);
                 _floor = Math.Min(_floor, from - 1);
                 batch.HardState = new HardState(++_term, NodeId.None);
@@ -128,7 +128,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
             Saved++;
         }
 
-        /// <summary>A leader that has gone on: its snapshot ends where this log does not reach.</summary>
+        /// <summary>Receives a snapshot from a leader that is ahead, which ends beyond the end of this log.</summary>
         private void Receive(WriteAheadLog log, SnapshotFiles files)
         {
             var theirs = new SimulatedDisk();
@@ -153,7 +153,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
             log.Write(new PersistBatch { TruncateFrom = 1, HardState = new HardState(_term, NodeId.None) });
             log.Sync();
 
-            // Only now may it be acknowledged: a crash before this leads back to the log as it was.
+            // The snapshot may be acknowledged only now, because an earlier crash would recover the previous log.
             _floor = last;
             Received++;
         }

@@ -57,7 +57,7 @@ public sealed class SnapshotFilesTests
         Assert.Equal(newest, new SnapshotFiles(disk).Open());
     }
 
-    /// <summary>A loss of power may give back a part whose removal was not durable.</summary>
+    /// <summary>A power loss may restore a partial file whose removal was not durable.</summary>
     [Fact]
     public void A_start_keeps_the_newest_of_several_parts()
     {
@@ -70,7 +70,7 @@ public sealed class SnapshotFilesTests
         Assert.Equal([newer], disk.List());
     }
 
-    /// <summary>Any bit of a whole snapshot: the checksums say which it is, and it is put right, on disk too.</summary>
+    /// <summary>The checksums identify any flipped bit in a complete snapshot, so it is repaired, on disk too.</summary>
     [Fact]
     public void Every_bit_that_turns_over_is_put_right()
     {
@@ -89,7 +89,7 @@ public sealed class SnapshotFilesTests
     }
 
     /// <summary>
-    /// More than a bit: the node that starts from it says that it is damaged, and where; the one before it serves, and what is left is kept aside.
+    /// If more than one bit is corrupted, loading reports the corrupted file. The previous snapshot is used instead, and the file is set aside.
     /// </summary>
     [Fact]
     public void A_damaged_snapshot_is_noticed_anywhere_and_set_aside()
@@ -198,7 +198,7 @@ public sealed class SnapshotFilesTests
         Assert.Equal(500, disk.FreeBytes);
     }
 
-    /// <summary>The process before had published its last snapshot, and ended before it removed the oldest. That one goes first, or none would fit.</summary>
+    /// <summary>The previous process published its last snapshot, but ended before removing the oldest. The next one fits only after that removal.</summary>
     [Fact]
     public void A_snapshot_that_a_crash_left_over_does_not_take_the_room_of_the_next()
     {
@@ -252,13 +252,13 @@ public sealed class SnapshotFilesTests
             if (result is SnapshotResult.Received received) state.Applier.Restore(received.Restore, snapshot.Last);
         }
 
-        // Save, check (of which the sender hears), save, check and done; the question is answered behind it.
+        // The steps are a save, a check that is reported to the sender, a save, and the final check. The offset query gets its response after that.
         Assert.Equal(["-", "Stored", "-", "Received", "-", "Stored", "Saved"], kinds);
         Assert.Equal(digest, state.Digest);
     }
 
     /// <summary>
-    /// The sender takes the same answer for a loss, and repeats what is on its way. If what it repeats were answered as well, it would never stop (seed 505).
+    /// The sender treats a duplicate response as a loss, and resends the parts in flight. Responding to those too would loop forever (seed 505).
     /// </summary>
     [Fact]
     public void A_part_that_is_there_already_is_not_answered_and_one_behind_a_gap_is()
@@ -297,7 +297,7 @@ public sealed class SnapshotFilesTests
         for (int at = 0; at < 4000; at += 100) files.Receive(bytes.AsSpan(at, 100));
         Assert.Equal(4, syncs.Count);
 
-        // What an earlier process has written is written again when it is gone on with, and synced no later.
+        // When a transfer resumes, the bytes that an earlier process has written are written again and synced immediately.
         files.BeginReceive(snapshot);
         Assert.Equal(5, syncs.Count);
     }

@@ -15,7 +15,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A state machine's worth of snapshots: the real applier over the real store.</summary>
+/// <summary>Produces and restores snapshots with the real applier and the real store.</summary>
 internal sealed class SnapshotHarness
 {
     private readonly KeyValueStore _store = new();
@@ -46,7 +46,7 @@ internal sealed class SnapshotHarness
         Applier.Publish();
     }
 
-    /// <summary>Applies entries up to an index; what they do does not depend on their term.</summary>
+    /// <summary>Applies entries up to an index. Their effect does not depend on their term.</summary>
     public SnapshotHarness ApplyThrough(long index, long term = 1)
     {
         while (Applier.AppliedIndex < index) Apply(Put(term, Applier.AppliedIndex + 1));
@@ -67,7 +67,7 @@ internal sealed class SnapshotHarness
         return files.FinishWrite();
     }
 
-    /// <summary>What a node that starts from this disk has, and has applied of what it finds.</summary>
+    /// <summary>Recovers a node from the disk as startup does, and applies all entries that it finds.</summary>
     public static (NodeRecovery Recovery, SnapshotHarness State) Recover(IDisk disk, WriteAheadLogOptions? options = null)
     {
         var state = new SnapshotHarness();

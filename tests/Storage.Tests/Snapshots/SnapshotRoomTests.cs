@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A snapshot that finds no room gives back all that no start needs, and never the newest whole one (D7).</summary>
+/// <summary>A snapshot that does not fit frees all files that no startup needs, but never the newest intact snapshot (D7).</summary>
 public sealed class SnapshotRoomTests
 {
     [Theory]

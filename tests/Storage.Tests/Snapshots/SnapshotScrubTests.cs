@@ -13,7 +13,7 @@ using Xunit.Abstractions;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>Damage to the snapshots of a running node is found, does not travel, and no crash on the way hides it (Y4, K5).</summary>
+/// <summary>Corruption in the snapshots of a running node is detected, is never sent to a peer, and is not hidden by any crash (Y4, K5).</summary>
 public sealed class SnapshotScrubTests(ITestOutputHelper output)
 {
     private const int Piece = 300;
@@ -28,7 +28,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
         Assert.Equal(older.Bytes + newer.Bytes, bytes);
     }
 
-    /// <summary>The log rests on the newest one, so it stays until another is durable, and then leaves.</summary>
+    /// <summary>The log depends on the newest snapshot, so that snapshot is removed only when another one is durable.</summary>
     [Fact]
     public void A_damaged_newest_snapshot_is_told_and_leaves_when_a_newer_one_is_durable()
     {
@@ -45,7 +45,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
             Assert.True(disk.Exists(name));
             Assert.Empty(Pass(files).News);
 
-            // Of the same state if need be: nothing may have been written since.
+            // The new snapshot may have the same state, because there may have been no writes since.
             if (i % 2 == 0) state.ApplyThrough(130);
             SnapshotId replaced = state.Save(files);
             Assert.Empty(Pass(files).News);
@@ -66,7 +66,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
         Assert.True(disk.Exists(SnapshotName.Damaged(older.Last)) && !disk.Exists(SnapshotName.Of(older.Last)));
     }
 
-    /// <summary>Wherever it is, and in pieces of any size: the receiver would refuse the whole of it at the end, for ever.</summary>
+    /// <summary>This holds for any position and piece size. Otherwise the receiver would reject the snapshot at the end, on every attempt.</summary>
     [Theory]
     [InlineData(16)]
     [InlineData(333)]
@@ -84,7 +84,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
             for (long offset = 0; offset < sentBefore; offset += piece) files.Read(newer, offset, bytes);
             disk.FlipBit(SnapshotName.Of(newer.Last), at, (int)random.Next(8));
 
-            // Another peer begins.
+            // A transfer to another peer begins.
             byte[] sent = new byte[newer.Bytes];
             var error = Assert.Throws<StorageDamagedException>(() =>
             {
@@ -124,8 +124,8 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// At whatever operation the process ends between the damage and the new snapshot: a start has everything, or says that it has not. It never finds a log
-    /// that begins behind what there is, for no reason known.
+    /// After a crash at any operation between the corruption and the new snapshot, a startup either has everything or reports that it does not. It
+    /// never finds a log that begins after the available snapshot without a known reason.
     /// </summary>
     [Theory]
     [InlineData(true)]

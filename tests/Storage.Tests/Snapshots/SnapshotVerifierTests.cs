@@ -6,7 +6,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A backup is checked while it passes by, in pieces of any size.</summary>
+/// <summary>A backup is verified while it is streamed, in pieces of any size.</summary>
 public sealed class SnapshotVerifierTests
 {
     [Theory]
@@ -24,7 +24,7 @@ public sealed class SnapshotVerifierTests
         Assert.Equal([36, 36 + 12 + 3, 36 + 12 + 3 + 12 + 200, 36 + 12 + 3 + 12 + 200 + 12], offsets);
     }
 
-    /// <summary>Each byte in turn: whatever is turned over, it is noticed.</summary>
+    /// <summary>Flips one bit in each byte in turn.</summary>
     [Fact]
     public void Every_byte_that_differs_is_noticed()
     {

@@ -6,10 +6,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>What a transfer may do to the snapshots of the node that receives it, and what it may send.</summary>
+/// <summary>Tests how a transfer may affect the snapshots of the receiving node, and what it may send.</summary>
 public sealed class SnapshotWorkTests
 {
-    /// <summary>The term may end while it is checked. Then it is removed, and the log still rests on the one before (K2).</summary>
+    /// <summary>The term may end while the snapshot is checked. It is then removed, and the log still depends on the previous one (K2).</summary>
     [Theory]
     [InlineData(1, false, false)]
     [InlineData(2, true, false)]
@@ -32,7 +32,7 @@ public sealed class SnapshotWorkTests
         Assert.Equal(SnapshotName.Of((isTaken ? sent : own).Last), Assert.Single(disk.Shown()));
     }
 
-    /// <summary>The peer has the front already, so the transfer never reads that (Y4).</summary>
+    /// <summary>The peer already has the beginning, so the transfer never reads it (Y4).</summary>
     [Fact]
     public void A_new_transfer_that_begins_in_the_middle_does_not_send_what_was_damaged_since_the_last()
     {

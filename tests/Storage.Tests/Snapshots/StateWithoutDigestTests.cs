@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>Of a state machine that keeps no digest, nothing proves a guess in a long chunk right (D5).</summary>
+/// <summary>If a state machine has no digest, nothing can confirm a guessed repair in a long chunk (D5).</summary>
 public sealed class StateWithoutDigestTests
 {
     [Theory]
@@ -40,7 +40,7 @@ public sealed class StateWithoutDigestTests
         Assert.Equal(isLoaded ? written : found, disk.Peek(name));
     }
 
-    /// <summary>A state of so many zeros, in one piece.</summary>
+    /// <summary>A state that consists of the given number of zeros, in one piece.</summary>
     private sealed class Zeros(int length) : IStateMachine, IStateCapture, IStateRestore
     {
         private bool _isWritten;

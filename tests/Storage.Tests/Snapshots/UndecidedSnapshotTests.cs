@@ -9,7 +9,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A snapshot has come whole, and the node may still refuse it: until it is taken over, the log rests on the node's own (K2, Y4, W1).</summary>
+/// <summary>
+/// A snapshot has arrived completely, but the node may still reject it. Until it is installed, the log depends on the node's own (K2, Y4, W1).
+/// </summary>
 public sealed class UndecidedSnapshotTests : IDisposable
 {
     private readonly SimulatedDisk _disk = new();
@@ -71,7 +73,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Empty(Scrub());
     }
 
-    /// <summary>The node commits the same entries under another leader, and its save overtakes the removal, which waits behind other requests.</summary>
+    /// <summary>The node commits the same entries under another leader, and its save overtakes the removal, which is queued after other requests.</summary>
     [Fact]
     public void The_removal_of_a_refused_snapshot_spares_the_own_one_of_the_same_position()
     {
@@ -93,7 +95,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.True(_disk.Exists(SnapshotName.Of(later.Last)));
     }
 
-    /// <summary>Its last chunk waits before the node's word on the first one. The node would take that over, and then refuse the only file.</summary>
+    /// <summary>Its last chunk is queued before the node's decision on the first snapshot. The node would install that one, then reject the only file.</summary>
     [Fact]
     public void A_snapshot_without_data_does_not_replace_a_received_one_of_the_same_position()
     {
@@ -105,7 +107,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Equal(new SnapshotResult.Stored(store.Snapshot, 0), result);
     }
 
-    /// <summary>The node agreed to be a witness when the last chunk came, and its save has overtaken that chunk.</summary>
+    /// <summary>The node had agreed to be a witness when the last chunk arrived, and its save has overtaken that chunk.</summary>
     [Fact]
     public void A_snapshot_without_data_does_not_replace_the_own_one_of_the_same_position()
     {
@@ -119,7 +121,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Equal([SnapshotName.Of(_own.Last), name], _disk.Shown());
     }
 
-    /// <summary>A start takes the newest snapshot that has a name, and would make a witness of the node.</summary>
+    /// <summary>Startup uses the newest snapshot that has its final name, which would turn the node into a witness.</summary>
     [Fact]
     public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()
     {
@@ -154,7 +156,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
 
     private void Decide(SnapshotId sent, bool isTaken) => Do(isTaken ? new SnapshotRequest.Keep(sent) : new SnapshotRequest.Remove(sent));
 
-    /// <summary>The snapshots of whose damage one pass tells the node.</summary>
+    /// <summary>Runs one scrub pass, and returns the snapshots that it reports to the node as corrupted.</summary>
     private List<SnapshotId> Scrub()
     {
         List<SnapshotId> told = [];

@@ -9,12 +9,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A snapshot that a leader has sent, whose bytes are all right, and that this program cannot use: it is of a newer feature level.</summary>
+/// <summary>A leader has sent an intact snapshot that this release cannot use, because it has a newer feature level.</summary>
 public sealed class UselessSnapshotTests
 {
     private static readonly FeatureLevel Newer = new(7, 3);
 
-    /// <summary>The level is in front of everything, and in the list of members.</summary>
+    /// <summary>The feature level is stored both in the header and in the membership.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -27,7 +27,7 @@ public sealed class UselessSnapshotTests
         encoder.Write(sent, SnapshotSection.Membership, MembershipFormat.Write(members));
         encoder.End(sent);
 
-        // The process ends halfway: the next one finds a part that it cannot read either.
+        // The process ends halfway, so the next one finds a partial file that it cannot read either.
         using var disk = new SimulatedDisk();
         Assert.Null(Receive(disk, encoder.Id, sent.WrittenSpan[..50]).Problem);
         SnapshotResult.Stored refused = Receive(disk, encoder.Id, sent.WrittenSpan);
@@ -36,7 +36,7 @@ public sealed class UselessSnapshotTests
         Assert.Empty(disk.Shown());
     }
 
-    /// <summary>Sends what the receiver says that it lacks.</summary>
+    /// <summary>Sends the bytes that the receiver reports as missing.</summary>
     private static SnapshotResult.Stored Receive(SimulatedDisk disk, SnapshotId id, ReadOnlySpan<byte> bytes)
     {
         using var files = new SnapshotFiles(disk);

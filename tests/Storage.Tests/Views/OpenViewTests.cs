@@ -9,7 +9,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.Views;
 
-/// <summary>A view reads what it showed for as long as it is open, and no longer keeps anything afterwards (K7).</summary>
+/// <summary>A view reads the same state for as long as it is open, and retains nothing after it is closed (K7).</summary>
 public sealed class OpenViewTests
 {
     private static readonly PageOptions Tiny = new() { PageBytes = 16 << 10, CacheBytes = 0, DeadBytesMin = 0, Floors = default, PieceBytes = 4096 };
@@ -82,7 +82,7 @@ public sealed class OpenViewTests
 
     private static StoreCommand.Transact Put(string key, char letter) => new(Txn.Do(Txn.Put(key, ValueOf(letter))));
 
-    /// <summary>Also compacts, saves and evicts.</summary>
+    /// <summary>Overwrites the keys, and then compacts, saves and evicts.</summary>
     private static void Overwrite(PagedDriver pages, string[] keys, char letter)
     {
         foreach (string key in keys) Apply(pages.Store, Put(key, letter));

@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Views;
 
-/// <summary>Does for a paged store what the snapshots' thread of a node does, a step at a time.</summary>
+/// <summary>Does the work of a node's snapshot thread for a paged store, one step at a time.</summary>
 internal sealed class PagedDriver : IPageReads, IDisposable
 {
     private readonly SimulatedDisk _disk = new();
@@ -24,7 +24,7 @@ internal sealed class PagedDriver : IPageReads, IDisposable
 
     public int PageFileCount => _disk.List().Count(name => PageName.TryParse(name, out _));
 
-    /// <summary>Begins a save if none is under way.</summary>
+    /// <summary>Runs one step of the current save, or begins a save if none is in progress.</summary>
     public void Step()
     {
         if (_save is null)

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace DEngine.Storage.Tests.Views;
 
-/// <summary>What a store with history shows, as one sorted dictionary for each revision. It never changes, and shares no code with the store.</summary>
+/// <summary>An immutable model of a store with history, with one sorted dictionary for each revision. It shares no code with the store.</summary>
 internal sealed record StoreModel
 {
-    /// <summary>By revision, from 0.</summary>
+    /// <summary>The state at each revision, starting with revision 0.</summary>
     public ImmutableList<ImmutableSortedDictionary<string, ModelVersion>> States { get; private init; } = [Nothing, Nothing];
 
     public ImmutableList<ModelChange> Changes { get; private init; } = [];
@@ -37,7 +37,7 @@ internal sealed record StoreModel
     };
 }
 
-/// <summary>Version 0 is a deletion.</summary>
+/// <summary>One version of a key. Version 0 is a deletion.</summary>
 internal sealed record ModelVersion(string Key, byte[] Value, long CreateRevision, long Revision, long Version);
 
 internal sealed record ModelChange(int Revision, ModelVersion Made, ModelVersion? Replaced);

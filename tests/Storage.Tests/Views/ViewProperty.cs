@@ -12,12 +12,12 @@ namespace DEngine.Storage.Tests.Views;
 /// counts (K7, V1, V5).
 /// </summary>
 /// <param name="first">An empty store.</param>
-/// <param name="random">Decides everything.</param>
+/// <param name="random">The source of all random choices.</param>
 internal sealed class ViewProperty(IStateMachine first, DeterministicRandom random)
 {
     private const int Keys = 90, Runs = 250, OpenViewsMax = 6;
 
-    /// <summary>On both sides of the lengths at which a value leaves its row, and at which it gets an array of its own.</summary>
+    /// <summary>Lengths on both sides of the thresholds at which a value moves out of its row, and at which it gets its own array.</summary>
     private static readonly int[] ValueLengths = [0, 1, 31, 32, 33, 34, 200, 2047, 2048, 2049];
 
     private readonly List<(StoreView View, StoreModel Model)> _open = [];
@@ -31,7 +31,7 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
     /// <summary>Ends that work, as a node does before it restores a snapshot.</summary>
     public Action? FinishWork { get; init; }
 
-    /// <summary>Gives a new store with the state that the last one has on disk.</summary>
+    /// <summary>Returns a new store with the state that the previous one has on disk.</summary>
     public Func<IStateMachine>? Restart { get; init; }
 
     private IStore Store => (IStore)_machine;
@@ -103,7 +103,9 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
         return new StoreCommand.Compact(revision);
     }
 
-    /// <summary>Each operation has keys of its own, for a transaction may change a key only once. A few keys are hot, so that their versions die young.</summary>
+    /// <summary>
+    /// Gives each operation its own keys, because a transaction may change a key only once. A few keys are hot, so that their versions are short-lived.
+    /// </summary>
     private List<TxnOperation> NextOperations(bool shrinks)
     {
         const int Stride = 11;
@@ -138,7 +140,7 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
         return value;
     }
 
-    /// <summary>The views of the replaced state stay open.</summary>
+    /// <summary>Restores the store from its own full snapshot. The views of the replaced state stay open.</summary>
     private void RestoreWhole()
     {
         FinishWork?.Invoke();

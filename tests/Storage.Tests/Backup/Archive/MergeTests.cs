@@ -7,7 +7,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Storage.Tests.Archive;
 
-/// <summary>What merging promises, on an archive that gets one write a second and a run every five.</summary>
+/// <summary>Tests the guarantees of merging, on an archive that receives one write per second and one run every five seconds.</summary>
 [Trait("Size", "Medium")]
 public sealed class MergeTests : IDisposable
 {
@@ -99,7 +99,7 @@ public sealed class MergeTests : IDisposable
         Assert.InRange(CallsADay(files: 7 * 60), 1, 50);
         Assert.InRange(CallsADay(files: 8 * 17_280), 1, 500);
 
-        // Beside the schedule, the daily full backup causes one listing, and the deletion another.
+        // In addition to the scheduled listings, the daily full backup causes one listing, and the deletion another.
         static double CallsADay(int files) => ((TimeSpan.FromDays(1) / Options.SurveyIntervalAfter(histories: 1, files)) + 2) * (2 + (files / 1000));
     }
 

@@ -7,7 +7,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Storage.Tests.Archive;
 
-/// <summary>What retention promises, on archives of random shape in which entry N is written in hour N.</summary>
+/// <summary>Tests the guarantees of retention, on archives of random shape in which entry N is written in hour N.</summary>
 public sealed class RetentionTests
 {
     private const long StartMs = 1_800_000_000_000;
@@ -29,7 +29,7 @@ public sealed class RetentionTests
             Assert.Subset(PointsOf(names.Except(expired.Take(random.Next(expired.Count)))), needed);
             Assert.Subset(PointsOf(names.Except(expired)), needed);
 
-            // Of the backups before the period, one is enough.
+            // Each lineage keeps at most one full backup from before the retention period.
             Assert.True(names.Except(expired).Select(name => ArchiveFile.TryParse(name)!).Where(file => file.Kind == ArchiveFileKind.Full && file.Last.Index < now - period)
                 .GroupBy(file => file.History).All(history => history.Count() <= 1), $"seed {seed}");
             deleted += expired.Count;
@@ -65,7 +65,7 @@ public sealed class RetentionTests
         ArchiveWork.Do(archive, Survey(1000 * Day).Expired!);
         Assert.Equal((null, At(200 * Day)), (Survey(1000 * Day).Expired, Survey(1000 * Day).Histories[0].Tip.Point));
 
-        // A leader that lacks the setting deletes none of them.
+        // A leader without the monthly retention setting deletes none of the monthly backups.
         Assert.Null(Survey(1000 * Day, months: 0).Expired);
 
         ArchiveJob.Survey Survey(int hour, int months = 4)

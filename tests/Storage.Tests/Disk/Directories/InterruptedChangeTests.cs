@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Directories;
 
-/// <summary>Restore, recover and reset under a fault at each operation of the disk, and under a second one while the command is run again.</summary>
+/// <summary>Runs restore, recover and reset with a fault at each disk operation, and with a second fault while the command is retried.</summary>
 [Trait("Size", "Medium")]
 public sealed class InterruptedChangeTests : SnapshotDirectory
 {
@@ -17,7 +17,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
 
     private static readonly string[] OwnFiles = ["identity.pem", "node.toml", "snapshot-monday.snap", "wal-notes.txt"];
 
-    /// <summary>The old snapshot and the old page have the names that those of a recover get.</summary>
+    /// <summary>The old snapshot and the old page have the same names as the files that a recover creates.</summary>
     private static readonly string[] OldFiles =
         ["hard-state", "identity", "snapshot-0000000000000001.page", "snapshot-000000000000000a-0000000000000003.snap", "wal-0000000000000001.log"];
 
@@ -64,7 +64,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
             }
         }
 
-        // What a start would do with the directory.
+        // Treats the directory as a startup would.
         bool IsComplete(SimulatedDisk disk)
         {
             if (DirectoryChange.FindUnfinished(disk) is { } unfinished)
@@ -103,7 +103,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         SimulatedDisk disk = DiskWith([leftover]);
         Assert.Equal(ChangeKind.Restore, DirectoryChange.FindUnfinished(disk));
 
-        // A retry that fails must not turn it into an empty directory.
+        // A failed retry must not leave the directory looking empty.
         Assert.Throws<InvalidDataException>(() => BackupRestore.Restore(new MemoryStream(_backup[..100]), _id, disk, "db", new PieceCounter()));
         Assert.Equal(ChangeKind.Restore, DirectoryChange.FindUnfinished(disk));
         Run(ChangeKind.Restore, disk);
@@ -151,7 +151,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
 
     private static string Contents(SimulatedDisk disk) => string.Join('\n', disk.Shown().Select(name => $"{name} {Crc32C.Compute(disk.Peek(name))}"));
 
-    /// <returns>False: the command has fewer operations.</returns>
+    /// <returns>False if the command ended before it reached the faulty operation.</returns>
     private bool RunWithFault(ChangeKind change, SimulatedDisk disk, int operation, DiskFaultKind kind, ref DeterministicRandom random)
     {
         var fault = new OneFault(operation, kind);

@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Identity;
 
-/// <summary>The bytes of the file (docs/internals/wal-format.md), and the order in which its two copies are written.</summary>
+/// <summary>Tests the bytes of the identity file (docs/internals/wal-format.md), and the order in which its two copies are written.</summary>
 public sealed class IdentityFileTests : IDisposable
 {
     private const string Name = DirectoryIdentity.FileName;

@@ -4,12 +4,12 @@ using DEngine.Storage.Tests.Wal.Replay;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>Dropping a damaged segment takes nothing with it that the next start needs.</summary>
+/// <summary>Dropping a corrupted segment removes nothing that the next startup needs.</summary>
 public sealed class DropAfterDamageTests : IDisposable
 {
     private readonly LogBench _bench = new();
 
-    /// <summary>Otherwise a node that also loses that snapshot starts empty, and takes itself for whole (K2).</summary>
+    /// <summary>Otherwise a node that also loses that snapshot starts empty, and considers its log complete (K2).</summary>
     [Fact]
     public void A_log_that_was_emptied_for_a_snapshot_still_says_so_after_the_scrub_has_dropped_that_segment()
     {
@@ -21,7 +21,7 @@ public sealed class DropAfterDamageTests : IDisposable
         Assert.Equal(21, _bench.Open().DroppedBefore);
     }
 
-    /// <summary>Only the gap explains why the entries behind it do not count.</summary>
+    /// <summary>Only the gap explains why the entries after it are not part of the log.</summary>
     [Fact]
     public void A_segment_with_a_gap_stays_as_long_as_the_one_in_which_the_recovery_has_ended()
     {

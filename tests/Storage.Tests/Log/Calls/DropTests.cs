@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>Which segments leave the log, and when (D7).</summary>
+/// <summary>Tests which segments are dropped from the log, and when (D7).</summary>
 public sealed class DropTests : IDisposable
 {
     private readonly LogBench _bench = new();
@@ -61,7 +61,7 @@ public sealed class DropTests : IDisposable
         Assert.Equal("2", _bench.Segments);
     }
 
-    /// <summary>A successor takes 4608 bytes. With a payload of 8560 bytes the segment has twice that, the note of the drop included.</summary>
+    /// <summary>A new segment takes 4608 bytes. With a payload of 8560 bytes, the open segment has twice that, including the drop record.</summary>
     [Theory]
     [InlineData(8568, 3, 9217, "2")]
     [InlineData(8568, 3, (4 << 16) - 1, "2")]

@@ -10,14 +10,16 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>What an opening has found is not forgotten, wherever it ends: the next one recovers for the same reason, with the same log (D10).</summary>
+/// <summary>
+/// A problem that Open has found is not forgotten, wherever Open is interrupted. The next Open recovers for the same reason, with the same log (D10).
+/// </summary>
 public sealed class InterruptedOpeningTests
 {
     private static readonly HardState Vote = new(1, new NodeId(2));
 
     private static readonly string First = SegmentName.Of(1);
 
-    /// <summary>Null: only the process ends.</summary>
+    /// <summary>The kinds of crash. Null is a process crash without a power loss.</summary>
     private static readonly PowerLossPolicy?[] Ends = [null, PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
 
     private static readonly Dictionary<string, Action<LogBench>> Findings = new()
@@ -69,7 +71,10 @@ public sealed class InterruptedOpeningTests
         }
     }
 
-    /// <summary>Sixty entries that were synced, as is the word of that. In a full segment the notes of the opening find no room, and begin the next.</summary>
+    /// <summary>
+    /// Prepares a log with 60 entries that are synced and recorded as synced. In a full segment, the records that Open writes do not fit, and start
+    /// the next segment.
+    /// </summary>
     private static LogBench Prepare(string finding, bool isSegmentFull)
     {
         var bench = new LogBench { Options = Harm.OneSegment with { Life = 1 } };

@@ -10,7 +10,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>A log on a disk of its own, one process after another. An entry takes 88 bytes, so 32 of them fill a segment up to its room for notes.</summary>
+/// <summary>
+/// A log on its own disk, opened by one process after another. An entry takes 88 bytes, so 32 entries fill a segment up to the space that is
+/// reserved for control records.
+/// </summary>
 internal sealed class LogBench : IDisposable
 {
     private WriteAheadLog? _log;
@@ -21,7 +24,7 @@ internal sealed class LogBench : IDisposable
 
     public WriteAheadLog Log => _log!;
 
-    /// <summary>The numbers of the segments that are there.</summary>
+    /// <summary>The sequence numbers of the existing segments.</summary>
     public string Segments => string.Join(' ', new SegmentFiles(Disk, Options).List());
 
     public static WriteAheadLogOptions MemoryFirst(long boot) => LogHarness.Tiny with { AcknowledgesUnsynced = boot != 0, BootId = boot };
@@ -36,7 +39,7 @@ internal sealed class LogBench : IDisposable
         return _log.Open(_ => { }, snapshot == 0 ? default : new LogPosition(1, snapshot));
     }
 
-    /// <summary>A new log with so many entries, synced.</summary>
+    /// <summary>Creates a log with the given number of synced entries.</summary>
     public void Begin(int entries)
     {
         Open();
@@ -49,7 +52,7 @@ internal sealed class LogBench : IDisposable
         Log.Sync();
     }
 
-    /// <summary>A log of which one entry was lost, opened again.</summary>
+    /// <summary>Creates a log, corrupts one entry, and reopens the log.</summary>
     public void BeginWithGap(int entries, long lost)
     {
         Begin(entries);
@@ -57,14 +60,14 @@ internal sealed class LogBench : IDisposable
         Assert.True(Open().MayBeFilled);
     }
 
-    /// <summary>A log of which one entry was lost, and has been given back.</summary>
+    /// <summary>Creates a log in which one entry was lost and then repaired.</summary>
     public void BeginWithFill(int entries, long lost, RecoveryReason? recovery = RecoveryReason.None)
     {
         BeginWithGap(entries, lost);
         Commit(new PersistBatch { Recovery = recovery, FilledThrough = entries, Fills = { StorageUnderTest.MakeEntry(1, lost, 40) } });
     }
 
-    /// <summary>What the copy of term and vote says now, or would say after a loss of power.</summary>
+    /// <summary>Reads the hard-state file as it is now, or as it would be after a power loss.</summary>
     public HardStateFile Copy(bool isDurable = false)
     {
         SimulatedDisk image = Disk.Copy();
@@ -74,7 +77,7 @@ internal sealed class LogBench : IDisposable
         return copy;
     }
 
-    /// <summary>The process ends, and the copy says something else.</summary>
+    /// <summary>Ends the process, and changes the content of the hard-state file.</summary>
     public void ChangeCopy(HardState? vote = null, LogCompleteness? standing = null, long? committed = null)
     {
         _log?.Dispose();
@@ -84,7 +87,7 @@ internal sealed class LogBench : IDisposable
         Disk.SyncDirectory();
     }
 
-    /// <summary>The kinds of the records that are no entries, in order.</summary>
+    /// <summary>Returns the kinds of all records other than entries, in order.</summary>
     public string Notes()
     {
         List<RecordKind> kinds = [];

@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>What an opening refuses, what it puts right, and what is durable when it returns.</summary>
+/// <summary>Tests what Open rejects, what it repairs, and what is durable when it returns.</summary>
 public sealed class OpeningTests : IDisposable
 {
     private const string Leftover = "wal-0000000000000007.old";
@@ -183,7 +183,7 @@ public sealed class OpeningTests : IDisposable
         Assert.Contains("votes only once", Assert.Throws<StorageDamagedException>(() => _bench.Open()).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The segment has no room for the notes of the opening, so another one begins before the log says the vote (E1).</summary>
+    /// <summary>The records that Open writes do not fit in the segment, so a new segment begins before the log contains the vote (E1).</summary>
     [Fact]
     public void The_copy_keeps_a_newer_vote_at_every_moment_of_an_opening()
     {
@@ -287,7 +287,7 @@ public sealed class OpeningTests : IDisposable
         Assert.Equal((RecoveryReason.None, 0, 6), (found.Recovery, found.Committed, found.DroppedBefore));
     }
 
-    /// <summary>The place is marked already and the vote is certain, so the opening has no other reason to write.</summary>
+    /// <summary>The corrupted region is already marked and the vote is certain, so Open has no other reason to write.</summary>
     [Fact]
     public void Damage_that_took_nothing_needed_is_closed_by_the_opening_that_finds_it()
     {
@@ -299,7 +299,7 @@ public sealed class OpeningTests : IDisposable
         Assert.False(segments.Replay().IsDamaged);
     }
 
-    /// <summary>Only a recovering log is excused a missing segment without the note of its drop.</summary>
+    /// <summary>Only a recovering log may lack a segment without having a drop record for it.</summary>
     [Fact]
     public void A_lost_note_of_a_drop_is_written_again_so_that_the_log_still_opens_after_its_recovery()
     {

@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>What each step of a scrub reads, reports and asks for (Y4).</summary>
+/// <summary>Tests what each step of a scrub reads, reports and requests (Y4).</summary>
 public sealed class ScrubStepTests : IDisposable
 {
     private static readonly string First = SegmentName.Of(1);
@@ -47,7 +47,7 @@ public sealed class ScrubStepTests : IDisposable
         Harm.Garble(_bench.Disk, 3);
         Assert.Equal(("damage 0, 0, end 0", "2"), (Pass(), _bench.Segments));
 
-        // With the damage gone, a scrub drops nothing any more.
+        // Once the corrupted segment is gone, a scrub drops no more segments.
         _bench.Commit(LogBench.Entry(11, payloadBytes: 3000));
         Assert.Equal(("0, 0, end 0", "2 3"), (Pass(), _bench.Segments));
     }
@@ -112,7 +112,7 @@ public sealed class ScrubStepTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    /// <summary>For each step of a pass what it has found, and up to where it wants entries dropped.</summary>
+    /// <summary>Runs one pass, and describes for each step what it found and up to which index it requests a drop.</summary>
     private string Pass()
     {
         List<ScrubStep> steps = [];

@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>What the copy of term and vote says that the log lacks, and what follows from it (Y5). Boot 0 stands for disk-first.</summary>
+/// <summary>Tests the completeness status in the hard-state file, and its consequences (Y5). Boot ID 0 stands for disk-first mode.</summary>
 public sealed class StandingTests : IDisposable
 {
     private readonly LogBench _bench = new();
@@ -121,7 +121,7 @@ public sealed class StandingTests : IDisposable
         _bench.Log.Write(new PersistBatch { Recovery = RecoveryReason.None });
         Assert.Equal((LogCompleteness.Incomplete, 0), (_bench.Copy().Standing, _bench.Copy().Committed));
 
-        // A copy that finds no room says it with a later sync.
+        // If the disk is too full to write the hard-state file, a later sync writes the status.
         DiskJournal.Failing(_bench.Disk, "write hard-state", DiskFaultKind.Full);
         _bench.Log.Sync();
         _bench.Disk.Faults = null;

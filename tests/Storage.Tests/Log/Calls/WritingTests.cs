@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>Where records go, when the copy of term and vote is synced, and what a failure of the device leaves.</summary>
+/// <summary>Tests where records are written, when the hard-state file is synced, and the state after a device failure.</summary>
 public sealed class WritingTests : IDisposable
 {
     private readonly LogBench _bench = new();

@@ -2,7 +2,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-/// <summary>A note in the memory of a machine that counts how often it is written.</summary>
+/// <summary>An in-memory loss marker that counts how often it is written.</summary>
 internal sealed class CountedNote : IMachineNote
 {
     public bool IsThere { get; private set; }

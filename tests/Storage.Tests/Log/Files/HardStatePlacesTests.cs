@@ -9,7 +9,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-/// <summary>The two places of the copy of term and vote, and the two halves of each. After the opening the newer place is the first.</summary>
+/// <summary>Tests the two slots of the hard-state file, and the two halves of each. After Open, the first slot is the newer one.</summary>
 public sealed class HardStatePlacesTests : IDisposable
 {
     private const string Name = HardStateFile.Name;

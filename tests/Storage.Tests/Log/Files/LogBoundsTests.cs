@@ -3,7 +3,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-/// <summary>The arithmetic of addresses, of the indexes that a log holds, and of the segments that leave together.</summary>
+/// <summary>Tests the arithmetic of addresses, of a log's index range, and of the segments that must be dropped together.</summary>
 public sealed class LogBoundsTests
 {
     [Theory]

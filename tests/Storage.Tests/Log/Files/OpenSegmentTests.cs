@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-/// <summary>A segment of 16 KiB that is filled with zeros 4 KiB ahead; 768 bytes are for notes.</summary>
+/// <summary>Uses a segment of 16 KiB that is filled with zeros 4 KiB ahead. The last 768 bytes are reserved for control records.</summary>
 public sealed class OpenSegmentTests : IDisposable
 {
     private const string Erased = "write 1.log, sync 1.log";

@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Files;
 
-/// <summary>The names of segments, and the order in which they come and go. One dropped segment is kept for later use.</summary>
+/// <summary>Tests segment names, and the order in which segments are created and removed. One dropped segment is kept for recycling.</summary>
 public sealed class SegmentFilesTests : IDisposable
 {
     private readonly SimulatedDisk _disk = new();

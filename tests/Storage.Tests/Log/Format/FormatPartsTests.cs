@@ -8,7 +8,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.Wal.Format;
 
-/// <summary>Names, headers and lives, as docs/internals/wal-format.md has them.</summary>
+/// <summary>Tests file names, headers and incarnations against docs/internals/wal-format.md.</summary>
 public sealed class FormatPartsTests
 {
     private static readonly LogAddress Start = LogAddress.At(1, 512);

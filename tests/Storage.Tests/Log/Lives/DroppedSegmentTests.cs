@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>The scrub has dropped a segment in which the record of a cut is damaged, and its file has stayed.</summary>
+/// <summary>The scrub has dropped a segment whose truncate record is corrupted, but the segment's file still exists.</summary>
 public sealed class DroppedSegmentTests
 {
     [Theory]
@@ -27,7 +27,7 @@ public sealed class DroppedSegmentTests
             DiskJournal.Failing(disk, "rename 1.log", DiskFaultKind.Full);
             Assert.NotEmpty(log.Scrub(1 << 20).Damage);
 
-            // Votes fill a segment without saying where the log ends.
+            // Hard state records fill a segment without showing the last index of the log.
             for (int term = 1; later > 1 && log.SegmentCount < 2; term++) log.Write(new PersistBatch { Ticket = 1, HardState = new(term, default) });
             LogHarness.Append(log, 99, 3, later);
         }

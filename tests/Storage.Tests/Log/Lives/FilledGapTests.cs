@@ -11,12 +11,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>A gap has been filled, and what comes after that is not the gap's any more.</summary>
+/// <summary>Tests a log after a gap has been repaired or abandoned, when the gap must no longer affect later records.</summary>
 public sealed class FilledGapTests
 {
     private static readonly WriteAheadLogOptions Long = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 
-    /// <summary>Entry 7 of term 2 took the place of 7 to 12 of term 1, behind a cut. Its record is damaged, and so is the one of entry 6.</summary>
+    /// <summary>After a truncation, entry 7 of term 2 replaced entries 7 to 12 of term 1. Its record is corrupted, and so is that of entry 6.</summary>
     [Fact]
     public void A_filled_gap_behind_a_cut_stays_filled()
     {
@@ -47,7 +47,7 @@ public sealed class FilledGapTests
         Assert.Equal((RecoveryReason.None, 20), (whole.Recovery, all));
     }
 
-    /// <summary>Entries 31 to 35 were acknowledged with the fill, and power has taken them all. Then the gap alone is not what is missing.</summary>
+    /// <summary>Entries 31 to 35 were acknowledged with the repair, and a power loss has removed them all, so more than the gap is missing.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -77,7 +77,9 @@ public sealed class FilledGapTests
         Assert.Null(left.Behind);
     }
 
-    /// <summary>The gap begins where the snapshot ends, peers may not fill it, and no leader has come: what is behind it may be the last copy.</summary>
+    /// <summary>
+    /// The gap begins where the snapshot ends, peers may not repair it, and there is no leader yet. The entries after it may be the last copy.
+    /// </summary>
     [Fact]
     public void What_can_be_read_behind_a_gap_is_not_given_back_for_room()
     {
@@ -98,7 +100,7 @@ public sealed class FilledGapTests
         Assert.Equal(held, files.List());
     }
 
-    /// <summary>A leader's entries have taken the place of what was behind the gap, and the node is still recovering (seed 15285).</summary>
+    /// <summary>A leader's entries have replaced the entries after the gap, and the node is still recovering (seed 15285).</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -135,7 +137,7 @@ public sealed class FilledGapTests
         Assert.Null(found.Behind);
     }
 
-    /// <summary>A snapshot covers all entries. The fill is in the segment that is written to, and no command comes that would close it.</summary>
+    /// <summary>A snapshot covers all entries. The repair is in the open segment, and no command arrives that would cause it to be closed.</summary>
     [Fact]
     public void Segments_that_wait_for_the_one_with_the_fill_are_given_back_when_room_is_short()
     {
@@ -157,7 +159,7 @@ public sealed class FilledGapTests
             List<long> held = files.List();
             Assert.True(held.Count > 2);
 
-            // An entry is still needed; then there is no room for another segment.
+            // The first attempt frees nothing because an entry is still needed, and the second because a new segment does not fit.
             log.GiveBack();
             log.DropBefore(161);
             disk.CapacityBytes = disk.UsedBytes;
@@ -177,7 +179,7 @@ public sealed class FilledGapTests
         Assert.Equal(161, Assert.Single(left).Index);
     }
 
-    /// <summary>The segment with the fill cannot be removed, and the one with the gap goes.</summary>
+    /// <summary>The segment with the gap is removed, but the segment with the repair cannot be.</summary>
     [Fact]
     public void A_log_opens_behind_a_dropped_segment_that_has_filled_a_gap()
     {
@@ -205,7 +207,7 @@ public sealed class FilledGapTests
         Assert.Equal(next - 1, Assert.Single(LogHarness.Recover(disk).Entries).Index);
     }
 
-    /// <summary>On some file systems an overwrite needs room, and so does a change of the directory (D7).</summary>
+    /// <summary>On some file systems, an overwrite needs free space, and so does a change of the directory (D7).</summary>
     [Theory]
     [InlineData(DiskOperationKind.Write)]
     [InlineData(DiskOperationKind.Delete)]
@@ -262,7 +264,7 @@ public sealed class FilledGapTests
         return replay;
     }
 
-    /// <summary>Refuses one kind of operation on segments that have their names.</summary>
+    /// <summary>Reports a full disk for one kind of operation on segments that have their final names.</summary>
     private sealed class FullForSegments(DiskOperationKind kind) : IDiskFaults
     {
         public DiskFault Before(in DiskOperation operation) =>

@@ -9,10 +9,10 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>A header cannot be read behind a lost entry, and is made anew as a guess.</summary>
+/// <summary>Tests a segment header that is unreadable after a lost entry, and is therefore rebuilt as a guess.</summary>
 public sealed class GuessedHeaderTests
 {
-    /// <summary>Entry 11 from the leader lands before the end that the guess has named, and the end of the recovery behind it.</summary>
+    /// <summary>The leader's entry 11 is written before the log end that the guessed header records, and the end of the recovery after it.</summary>
     [Fact]
     public void Entries_stay_that_were_written_after_the_log_had_lost_the_end_that_a_guess_names()
     {
@@ -33,7 +33,7 @@ public sealed class GuessedHeaderTests
         Assert.Equal((RecoveryReason.None, new LogPosition(2, 30)), (found.Recovery, found.LastPosition));
     }
 
-    /// <summary>The second start finds the guess, which says nothing of the vote.</summary>
+    /// <summary>The second startup finds the guessed header, which is no evidence of the vote.</summary>
     [Fact]
     public void The_vote_is_known_without_its_copy_if_no_record_is_lost_between_it_and_the_header()
     {
@@ -52,7 +52,7 @@ public sealed class GuessedHeaderTests
         }
     }
 
-    /// <summary>The header alone had said that the file is a new one, in which nothing stands behind the records.</summary>
+    /// <summary>Only the header recorded that the file is not recycled, and therefore has no old bytes after its records.</summary>
     [Fact]
     public void An_older_vote_is_not_believed_if_header_last_record_and_newer_copy_cannot_be_read()
     {
@@ -76,7 +76,7 @@ public sealed class GuessedHeaderTests
         Assert.Throws<StorageDamagedException>(() => bench.Open());
     }
 
-    /// <returns>Where the vote is in the log.</returns>
+    /// <returns>The position of the vote's record in the log.</returns>
     private static (string File, long Offset) VoteAndLoseItsCopy(LogBench bench)
     {
         bench.Begin(40);

@@ -9,7 +9,7 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>What a node asks of its log.</summary>
+/// <summary>The operations that a node performs on its log.</summary>
 internal sealed partial class LogLives
 {
     private long Term => _hardState.Term;
@@ -28,7 +28,7 @@ internal sealed partial class LogLives
                 Cut(log);
                 break;
             case 5 or 6:
-                // So many fill a segment.
+                // Sixty hard state records fill a segment.
                 for (int terms = _random.Chance(0.2) ? 60 : 1; terms > 0; terms--)
                 {
                     _hardState = new HardState(Term + 1, new NodeId(1));
@@ -69,7 +69,7 @@ internal sealed partial class LogLives
 
     private void Append(PersistBatch batch)
     {
-        // A leader whose last entries are gone would give their numbers to others. There is another leader by then.
+        // A leader that has lost its last entries would reuse their indexes. In a real cluster, there is a new leader by then.
         while (_highest.GetValueOrDefault(Term) > Last.Index) batch.HardState = _hardState = new HardState(Term + 1, new NodeId(1));
         _newest = new LogPosition(Term, Last.Index + 1);
         _precedes[_newest] = Last;
@@ -108,7 +108,7 @@ internal sealed partial class LogLives
         Write(log, new PersistBatch { DropBefore = _base.Index + 1 });
     }
 
-    /// <summary>Peers put back what precedes the rest behind the gap, down to where the log agrees with theirs, if they still have it.</summary>
+    /// <summary>Restores the entries of the gap as peers would, back to where the log agrees with theirs, if they still have those entries.</summary>
     private bool TryFill(WriteAheadLog log)
     {
         int behind = _whole.IndexOf(_behindGap[0].Position);
@@ -132,7 +132,7 @@ internal sealed partial class LogLives
         return true;
     }
 
-    /// <summary>A leader has brought the node to where it has to be: the last entry is that leader's.</summary>
+    /// <summary>Ends the recovery as if a leader had caught the node up, so the last entry is from that leader's term.</summary>
     private void EndRecovery(WriteAheadLog log)
     {
         var batch = new PersistBatch { Recovery = RecoveryReason.None };

@@ -13,8 +13,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>
-/// A node's log over several lives, drawn from a seed. They end at any operation of the disk, with or without the machine, and synced parts turn to garbage:
-/// records, headers, a copy of term and vote, snapshots. Each start must give back what was acknowledged, or say that something is missing.
+/// Runs a node's log through several incarnations that are generated from a seed. Each ends at any disk operation, with or without a power loss,
+/// and synced data is corrupted: records, headers, the hard-state file and snapshots. Each startup must return all acknowledged entries, or
+/// report that something is missing.
 /// </summary>
 internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDisposable
 {
@@ -23,25 +24,25 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     private readonly SimulatedDisk _disk = new();
     private readonly List<LogPosition> _cutSinceSync = [];
 
-    /// <summary>What a snapshot has taken the place of may be there still.</summary>
+    /// <summary>The entries that a snapshot has replaced. They may still be in the log.</summary>
     private readonly HashSet<LogPosition> _dropped = [];
     private DeterministicRandom _random = new(seed);
     private List<LogPosition> _log = [];
     private List<LogPosition> _acknowledged = [];
 
-    /// <summary>What was acknowledged last while nothing was missing: all of it has to be there again when a gap has been filled.</summary>
+    /// <summary>The entries that were last acknowledged while nothing was missing. All of them must be present after a gap is repaired.</summary>
     private List<LogPosition> _owed = [];
 
-    /// <summary>The log as it was when nothing was missing: what peers have.</summary>
+    /// <summary>The log as it was when nothing was missing, which is what the peers have.</summary>
     private List<LogPosition> _whole = [];
     private List<Entry> _behindGap = [];
 
-    /// <summary>What came before each entry when it was appended: the same for ever and everywhere (L2).</summary>
+    /// <summary>The predecessor of each entry when it was appended, which is the same at all times and on all nodes (L2).</summary>
     private readonly Dictionary<LogPosition, LogPosition> _precedes = [];
     private readonly List<SnapshotId> _snapshots = [];
     private readonly HashSet<LogPosition> _damagedSnapshots = [];
 
-    /// <summary>The highest index that each term has had: a leader gives no number twice, though entries may be gone.</summary>
+    /// <summary>The highest index of each term. A leader never reuses an index, even if entries are lost.</summary>
     private readonly Dictionary<long, long> _highest = [];
     private LogPosition _newest;
     private LogPosition _base;
@@ -55,12 +56,12 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     private long _acknowledgedThrough;
     private long _boot = 1;
 
-    /// <summary>How many starts found something damaged or missing.</summary>
+    /// <summary>The number of startups that found corrupted or missing data.</summary>
     public int DamagedStarts { get; private set; }
 
     private LogPosition Last => _log.Count > 0 ? _log[^1] : _base;
 
-    /// <summary>Term and vote could not be read, in the log nor beside it: the node refuses to start, for good.</summary>
+    /// <summary>Whether the node permanently fails to start, because neither the log nor the hard-state file has a readable term and vote.</summary>
     public bool IsRefused { get; private set; }
 
     public void Run()
@@ -136,7 +137,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
 
     private void Damage()
     {
-        // A crash may have left the only segment with the name under which it was made.
+        // A crash may have left the only segment under its temporary name.
         if (new SegmentFiles(_disk, LogHarness.Tiny).List().Count == 0) return;
         if (_random.Chance(0.15)) Garble(HardStateFile.Name, HardStateFile.SlotBytes * _random.Next(2), HardStateFile.SlotBytes, ref _isCopyDamaged);
         if (_random.Chance(0.1))
@@ -157,7 +158,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         }
         catch (StorageDamagedException)
         {
-            // After the first place the log can only be read with its copy beside it.
+            // After the first corruption, the log may be readable only together with its hard-state file.
         }
     }
 
@@ -189,20 +190,20 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         if (found.Recovery == RecoveryReason.None) JudgeWhole(positions, read.Log.LastIndex);
         TakeOver(found, read.Log.Base, positions);
 
-        // As the first pass does.
+        // A node does the same in its first pass.
         if (_snapshot.Index > 0) Write(log, new PersistBatch { DropBefore = _base.Index + 1 });
         log.Sync();
         OnSynced();
         return log;
     }
 
-    /// <summary>Entries that are said to follow each other did.</summary>
+    /// <summary>Checks that each entry follows the entry that preceded it when it was appended.</summary>
     private void JudgeOrder(List<LogPosition> entries)
     {
         for (int i = 1; i < entries.Count; i++) Assert.Equal((entries[i], _precedes[entries[i]]), (entries[i], entries[i - 1]));
     }
 
-    /// <summary>The log says that nothing is missing.</summary>
+    /// <summary>Checks the entries of a log that reports that nothing is missing.</summary>
     private void JudgeWhole(List<LogPosition> found, long last)
     {
         Assert.True(last >= _acknowledgedThrough, $"entries up to {_acknowledgedThrough} were acknowledged, and the log ends with {last} (Y1)");

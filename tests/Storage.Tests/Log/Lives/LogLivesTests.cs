@@ -2,7 +2,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>A log lives through everything at once, as no test with a plan of its own would have it.</summary>
+/// <summary>Subjects a log to random combinations of all faults, which no scripted test would cover.</summary>
 public sealed class LogLivesTests
 {
     private static readonly int Runs = TestSize.Of(1333, 4000);
@@ -26,8 +26,8 @@ public sealed class LogLivesTests
     }
 
     /// <summary>
-    /// The first is of an entry that followed a filled gap, though a record that cannot be read had replaced what was there; the second of a header that the
-    /// scrub had written anew as if it had been known.
+    /// In the first seed, an entry followed a repaired gap although an unreadable record had replaced the earlier content. In the second, the scrub
+    /// rebuilt a header as if its content were known.
     /// </summary>
     [Theory]
     [InlineData(12126, false)]

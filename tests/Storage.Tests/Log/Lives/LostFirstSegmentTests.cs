@@ -8,8 +8,8 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>
-/// The first segment has all entries, and the second one has damage that the node has recovered from. Such damage does not explain a missing segment: the start
-/// that found it would have written a lost note of a drop again.
+/// The first segment has all entries, and the second has corruption that the node has recovered from. Such corruption does not explain a missing
+/// segment, because the startup that found it would have rewritten a lost drop record.
 /// </summary>
 public sealed class LostFirstSegmentTests
 {
@@ -42,7 +42,7 @@ public sealed class LostFirstSegmentTests
         Assert.Equal(RecoveryReason.None, bench.Open().Recovery);
     }
 
-    /// <summary>The second segment has three records.</summary>
+    /// <summary>Creates a log whose second segment has three records.</summary>
     private static void BeginWithVotesInSecondSegment(LogBench bench)
     {
         bench.Begin(10);

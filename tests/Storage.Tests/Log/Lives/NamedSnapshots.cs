@@ -6,9 +6,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>Snapshots of which nothing is looked at but where they end, and whether they can be read.</summary>
-/// <param name="snapshots">In order.</param>
-/// <param name="damaged">Where those end that cannot be read.</param>
+/// <summary>Fake snapshots that have no content, only a last position, and that are either readable or corrupted.</summary>
+/// <param name="snapshots">The snapshots, oldest first.</param>
+/// <param name="damaged">The last positions of the snapshots that cannot be read.</param>
 internal sealed class NamedSnapshots(List<SnapshotId> snapshots, HashSet<LogPosition> damaged) : ISnapshotStorage
 {
     private static InvalidOperationException Unused => new("a log's lives have no content of snapshots");

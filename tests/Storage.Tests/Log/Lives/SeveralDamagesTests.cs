@@ -14,13 +14,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Lives;
 
-/// <summary>What several damaged places, or several starts with one, make of a log.</summary>
+/// <summary>Tests a log with several corrupted regions, or with one over several startups.</summary>
 public sealed class SeveralDamagesTests
 {
     private static readonly WriteAheadLogOptions Long = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 
     /// <summary>
-    /// The header of the first segment that is left cannot be read. The first start makes it anew, and the next ones take that for what it is.
+    /// The header of the first remaining segment is unreadable. The first startup rebuilds it, and later ones recognize it as rebuilt.
     /// </summary>
     [Fact]
     public void A_damaged_header_costs_no_entry_at_any_start()
@@ -66,7 +66,7 @@ public sealed class SeveralDamagesTests
         Assert.Equal((RecoveryReason.Damaged, last - 1), (found.Storage.Recovery, found.Log.LastIndex));
     }
 
-    /// <summary>Other nodes may have lost what can be read here, and start later.</summary>
+    /// <summary>Other nodes may have lost the entries that are readable here, and may start later.</summary>
     [Fact]
     public void What_can_be_read_between_damaged_places_is_there_at_every_start()
     {
@@ -88,8 +88,8 @@ public sealed class SeveralDamagesTests
     }
 
     /// <summary>
-    /// Entry 3:31 took the place of 2:31 and what followed. Its record is damaged, and the segment with what it had replaced is about to be removed, because a
-    /// snapshot covers the rest of it.
+    /// Entry 3:31 replaced 2:31 and all later entries. Its record is corrupted, and the segment with the replaced entries is about to be removed,
+    /// because a snapshot covers the rest of it.
     /// </summary>
     [Fact]
     public void What_a_start_removes_is_not_counted_on()
@@ -109,7 +109,7 @@ public sealed class SeveralDamagesTests
             log.DropBefore(31);
         }
 
-        // Power fails before the removal is on the device.
+        // The power fails before the removal is durable.
         foreach (string old in disk.List().Where(name => name.EndsWith(".old", StringComparison.Ordinal)).ToList()) disk.Delete(old);
         using (IDiskFile file = disk.Create(SegmentName.Of(1)))
         {
@@ -126,7 +126,7 @@ public sealed class SeveralDamagesTests
         }
     }
 
-    /// <summary>Power may have taken the end of the log, and nothing else is missing: all nodes together go on from there without an operator.</summary>
+    /// <summary>A power loss may have removed the end of the log, and nothing else is missing, so the cluster can continue without an operator.</summary>
     [Fact]
     public void Damage_to_what_a_snapshot_has_does_not_turn_a_power_loss_into_damage()
     {

@@ -10,8 +10,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>
-/// Segment 2 begins with the fill of a gap in segment 1, and contradicts itself without that. Both were dropped, and only 1 has gone. Segment 3 holds an entry
-/// and the record of the drop.
+/// Segment 2 begins with the repair of a gap in segment 1, and is inconsistent without that segment. Both were dropped, but only segment 1 was
+/// removed. Segment 3 holds an entry and the drop record.
 /// </summary>
 public sealed class StrandedSegmentTests : IDisposable
 {
@@ -69,7 +69,7 @@ public sealed class StrandedSegmentTests : IDisposable
         Assert.Equal([Entry, Drop], offsets);
     }
 
-    /// <summary>A loss of power may give back a file whose removal was not durable.</summary>
+    /// <summary>Opens the log and restores segment 2, as a power loss may restore a file whose removal was not durable.</summary>
     private WriteAheadLog OpenAndKeepStranded()
     {
         byte[] stranded = _bench.Disk.Peek(SegmentName.Of(2));

@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>What is found behind a damaged place counts as far as it is proved, and no further.</summary>
+/// <summary>Data after a corrupted region is used only as far as it can be verified.</summary>
 public sealed class BehindDamageTests
 {
     private static readonly HardState Voted = new(2, new NodeId(3));

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>Entries as "term:index", and pieces of a log with "|" between them.</summary>
+/// <summary>Formats entries as "term:index", and separates the pieces of a log with "|".</summary>
 internal static class EntryText
 {
     public static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

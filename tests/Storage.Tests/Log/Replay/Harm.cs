@@ -6,12 +6,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>Damage in chosen places of a log that is closed.</summary>
+/// <summary>Corrupts chosen positions of a closed log.</summary>
 internal static class Harm
 {
     public static readonly WriteAheadLogOptions OneSegment = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 
-    /// <summary>Where the record of an entry is.</summary>
+    /// <summary>Returns the location of an entry's record.</summary>
     public static (string File, long Offset, long Length) Find(SimulatedDisk disk, long index)
     {
         (string File, long Offset, long Length) found = ("", 0, 0);
@@ -21,14 +21,14 @@ internal static class Harm
         return found;
     }
 
-    /// <summary>More than a bit of an entry's payload is wrong; its header stays.</summary>
+    /// <summary>Corrupts more than one bit of an entry's payload, and leaves its header intact.</summary>
     public static void Garble(SimulatedDisk disk, long index)
     {
         (string file, long offset, _) = Find(disk, index);
         disk.Poke(file, offset + 56, [0xA7, 0x11, 0x5C, 0xE2, 0x39, 0x80, 0x4D, 0xF6]);
     }
 
-    /// <summary>One of the two places of the copy of term and vote cannot be read.</summary>
+    /// <summary>Makes one of the two slots of the hard-state file unreadable.</summary>
     public static void LosePlaceOfCopy(SimulatedDisk disk, int place)
     {
         var random = new DeterministicRandom(1);

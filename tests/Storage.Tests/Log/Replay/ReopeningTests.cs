@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>A log that is opened again knows what it knew, and writes no more than is new.</summary>
+/// <summary>A reopened log has the same state as before, and writes only what has changed.</summary>
 public sealed class ReopeningTests
 {
     [Fact]

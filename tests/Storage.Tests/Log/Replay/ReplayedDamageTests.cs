@@ -8,7 +8,7 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>What a replay says about places that cannot be read. For the scripts see <see cref="ScriptedSegments"/>.</summary>
+/// <summary>Tests what a replay reports about unreadable regions. For the scripts, see <see cref="ScriptedSegments"/>.</summary>
 public sealed class ReplayedDamageTests
 {
     private const string UpToBorder = "1:1 1:2 1:3 1:4 1:5 1:6 1:7 1:8 1:9 1:10";
@@ -61,7 +61,7 @@ public sealed class ReplayedDamageTests
         Assert.Equal((true, isVoteCertain, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
     }
 
-    /// <summary>Else nothing is written down, and the entries are behind a gap for the first start that begins with the second segment.</summary>
+    /// <summary>Otherwise nothing is recorded, and the first startup that begins with the second segment finds the entries after a gap.</summary>
     [Fact]
     public void A_lost_first_entry_is_missed_by_the_header_before_it_also_if_the_first_header_is_a_guess()
     {

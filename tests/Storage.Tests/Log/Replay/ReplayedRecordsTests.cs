@@ -5,7 +5,7 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>What each kind of record means to a replay. For the scripts see <see cref="ScriptedSegments"/>.</summary>
+/// <summary>Tests what each kind of record means to a replay. For the scripts, see <see cref="ScriptedSegments"/>.</summary>
 public sealed class ReplayedRecordsTests
 {
     [Theory]

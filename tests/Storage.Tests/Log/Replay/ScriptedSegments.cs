@@ -10,9 +10,10 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>
-/// Segments written record by record from a script; each record has 48 bytes, and all before it was synced unless it begins with "~". "2:5" is an entry, "+2:5"
-/// a fill, "^2:5" a restart, "|" a segment; "cut=I", "drop=I=SEGMENT" and "term=T" are what they say; "well", "unsynced" and "damaged" are lives. What ends in
-/// "?" cannot be read. What ends in "!" was marked as lost, or made anew, by the opening at the next "@"; without one, by an opening behind the log's end.
+/// Writes segments record by record from a script. Each record has 48 bytes, and everything before it was synced unless it begins with "~".
+/// "2:5" is an entry, "+2:5" a fill record, "^2:5" a restart record, and "|" a new segment. "cut=I", "drop=I=SEGMENT" and "term=T" are truncate,
+/// drop and hard state records. "well", "unsynced" and "damaged" are incarnation records. A step that ends in "?" is unreadable. A step that ends
+/// in "!" was marked as lost, or rebuilt, by an Open at the next "@", or without an "@" by an Open beyond the end of the log.
 /// </summary>
 internal sealed class ScriptedSegments : IDisposable
 {
@@ -42,7 +43,7 @@ internal sealed class ScriptedSegments : IDisposable
 
     public uint Chain { get; private set; }
 
-    /// <summary>Every record, as the place that it would be if it were lost.</summary>
+    /// <summary>The region that each record would become if it were lost.</summary>
     public IReadOnlyList<LostRegion> Places => _places;
 
     public IReadOnlyList<SegmentHeader> Headers => _headers;

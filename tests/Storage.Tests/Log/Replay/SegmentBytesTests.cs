@@ -6,7 +6,7 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>Reading, repairing and scanning the bytes of one segment.</summary>
+/// <summary>Tests reading, repairing and scanning the bytes of one segment.</summary>
 public sealed class SegmentBytesTests
 {
     private const uint Chain = 77;
@@ -149,7 +149,7 @@ public sealed class SegmentBytesTests
 
     private static RecordCorruption Examine(Bytes file, RecordLocation place) => RecordRepair.Examine(new SegmentReader(file, 1024), place, out _, out _);
 
-    /// <summary>A file that is only read, and notes how much each read asks for.</summary>
+    /// <summary>A read-only file that records the size of each read.</summary>
     private sealed class Bytes(int length) : IDiskFile
     {
         public byte[] Content { get; } = new byte[length];

@@ -4,8 +4,8 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>
-/// In a script "2:5" is an entry, "+2:5" a fill, and "?" a place that cannot be read and could be when what follows was written; "seen" says that from there on
-/// the writer knew of the damage. Results are the part before the first gap, and then the other pieces.
+/// In a script, "2:5" is an entry, "+2:5" a fill record, and "?" a region that is unreadable now but was readable when the later records were
+/// written. From "seen" onward, the writer knew of the corruption. A result is the part before the first gap, followed by the other pieces.
 /// </summary>
 public sealed class SparseLogTests
 {

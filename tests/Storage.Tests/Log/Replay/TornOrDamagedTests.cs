@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>The last record of a log, of which nothing says that it was ever synced: it may have been acknowledged all the same (D5).</summary>
+/// <summary>Tests the last record of a log, which may have been acknowledged although nothing shows that it was synced (D5).</summary>
 public sealed class TornOrDamagedTests
 {
     [Theory]
@@ -74,7 +74,7 @@ public sealed class TornOrDamagedTests
         Assert.True(found.TornBytes > 0);
     }
 
-    /// <summary>The place that is lost may have said that the record was durable, and the record may have been a vote.</summary>
+    /// <summary>The lost hard-state slot may have shown that the record was durable, and the record may have been a vote.</summary>
     [Theory]
     [InlineData(false, 0)]
     [InlineData(false, 1)]
@@ -110,7 +110,7 @@ public sealed class TornOrDamagedTests
         Assert.Equal(("1:1", isDamaged, !isDamaged), (EntryText.Of(replay.Entries), replay.IsDamaged, replay.TornBytes > 0));
     }
 
-    /// <summary>Its sectors of zeros would pass for a torn write, but a segment that has a successor was synced (D8).</summary>
+    /// <summary>The record's sectors of zeros look like a torn write, but a segment that has a successor was synced (D8).</summary>
     [Fact]
     public void A_flipped_bit_at_the_end_of_a_closed_segment_is_put_right_though_its_successor_cannot_be_read()
     {
@@ -140,7 +140,7 @@ public sealed class TornOrDamagedTests
             log.Sync();
         }
 
-        // With it goes the copy's word of how far the log is durable.
+        // This also loses the hard-state file's record of how far the log is durable.
         LogHarness.LoseEverythingUnsynced(disk);
         return disk;
     }

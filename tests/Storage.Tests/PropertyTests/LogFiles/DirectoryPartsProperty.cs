@@ -19,8 +19,9 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
-/// A directory with a short log, of which drawn parts are gone, spoilt or of another time. It is opened by its owner, by another, by none, only to be read, or
-/// for a backup. Each is refused just where docs/internals/wal-format.md says, and a refusal changes nothing.
+/// Creates a directory with a short log, in which random parts are missing, corrupted or from another time. It is opened by its owner, by another
+/// owner, without an owner, only for reading, or for a backup. It is rejected exactly where docs/internals/wal-format.md specifies, and a
+/// rejection changes nothing.
 /// </summary>
 internal sealed class DirectoryPartsProperty : IDisposable
 {
@@ -36,7 +37,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     private readonly CopyFate _copy;
     private readonly SegmentFate _segment;
 
-    /// <summary>It is gone, but for its name: as an interrupted copying of the directory leaves it.</summary>
+    /// <summary>Whether the hard-state file exists but is empty, as after an interrupted copy of the directory.</summary>
     private readonly bool _isCopyEmpty;
     private DeterministicRandom _random;
 
@@ -57,10 +58,10 @@ internal sealed class DirectoryPartsProperty : IDisposable
         Gone,
         Unreadable,
 
-        /// <summary>It names another vote of the same term.</summary>
+        /// <summary>The hard-state file has a different vote in the same term.</summary>
         OtherVote,
 
-        /// <summary>It has a later term than the log, and does not know how far that goes.</summary>
+        /// <summary>The hard-state file has a later term than the log, and does not record the end of the log.</summary>
         LaterTerm,
     }
 
@@ -70,7 +71,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         Gone,
         BetweenNames,
 
-        /// <summary>Its last record cannot be read.</summary>
+        /// <summary>The segment's last record is unreadable.</summary>
         Spoilt,
     }
 
@@ -153,7 +154,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         bool hasSegment = _segment != SegmentFate.Gone, isOwned = hasSegment || _copy is not (CopyFate.Gone or CopyFate.Unreadable);
         if (_random.Chance(0.3))
         {
-            // What another directory has left under a name that is no segment's says nothing.
+            // A leftover of another directory has no effect if its name is not that of a segment.
             using var other = new SimulatedDisk();
             WriteLog(other, new NodeIdentity(9), default, 1, 0, EntryKind.Noop);
             using IDiskFile stray = _disk.Create(JournalRecord.FileOf(5, "old"));
@@ -202,7 +203,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     {
         if (_segment == SegmentFate.Gone) return _copy is not (CopyFate.Gone or CopyFate.Unreadable) && !IsNew;
 
-        // Without a copy that says how far the log was durable, a last record that cannot be read counts as torn.
+        // Without a hard-state file that records how far the log was durable, an unreadable last record counts as torn.
         bool isOnlyRecordLost = _segment == SegmentFate.Spoilt && _entries + (_vote == default ? 0 : 1) == 1;
         return _copy switch
         {
@@ -213,7 +214,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         };
     }
 
-    /// <summary>The directory is restored from a backup, gets a log, loses parts, and is saved again.</summary>
+    /// <summary>Restores the directory from a backup, adds a log, removes or corrupts parts, and backs it up again.</summary>
     private void JudgeBackup()
     {
         using var source = new SimulatedDisk();
@@ -236,7 +237,9 @@ internal sealed class DirectoryPartsProperty : IDisposable
         Exception? Restore(IDisk disk) => ErrorOf(() => BackupRestore.Restore(new MemoryStream(first), Verify(first).Id, disk, "it", new KeyValueStore()));
     }
 
-    /// <summary>The backup of a whole log warns if the identity is another's or knows of a later life, or the machine of a failed sync.</summary>
+    /// <summary>
+    /// The backup of a complete log warns if the identity file is foreign or has a later incarnation, or if the machine has a failed-sync marker.
+    /// </summary>
     private void JudgeWordsBesideLog()
     {
         using var disk = new SimulatedDisk();

@@ -11,8 +11,8 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
-/// Starts of one directory's identity, with faults at any operation, with and without a log, and with copies that are damaged or forged. The file is read
-/// and written here by docs/internals/wal-format.md.
+/// Runs startups on one directory's identity file, with faults at any operation, with and without a log, and with corrupted or forged copies.
+/// This class reads and writes the file according to docs/internals/wal-format.md.
 /// </summary>
 internal sealed class IdentityProperty : IDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class IdentityProperty : IDisposable
     private readonly DirectoryOwner _owner;
     private DeterministicRandom _random;
 
-    /// <summary>Where the file has been written since its last sync, by whichever process.</summary>
+    /// <summary>The offset at which any process has written the file since its last sync.</summary>
     private long? _unsyncedAt;
     private (int Changes, int Faults, bool IsNewFileRefused) _call;
 
@@ -106,7 +106,7 @@ internal sealed class IdentityProperty : IDisposable
         }
         else if (IsDone(error))
         {
-            // Of two copies with one count of starts either may be believed.
+            // If both copies have the same startup count, either may be used.
             uint starts = hasLog ? copies.Max(copy => U32(copy, StartsAt)) : 0;
             byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(drawn)];
             byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (life.InLog, life.ProtectedMs)) ?? choices[0];
@@ -178,7 +178,7 @@ internal sealed class IdentityProperty : IDisposable
         return copy;
     }
 
-    /// <returns>Those that can be believed.</returns>
+    /// <returns>The copies that are valid.</returns>
     private byte[][] ReadCopies()
     {
         byte[] bytes = new byte[2 * CopyBytes];
@@ -198,7 +198,7 @@ internal sealed class IdentityProperty : IDisposable
         if (roll == 2) copy = With(copy, LengthAt, _random.Chance(0.5) ? DirectoryOwner.ClusterBytesMax + 1 : uint.MaxValue);
         if (roll >= 3) copy = With(With(NewCopy(_random.NextUInt64() | 1), StartsAt, 1), NonceAt, 1);
 
-        // A file with the other name counts only where there is none with the right one.
+        // A file with the temporary name counts only if there is none with the final name.
         using IDiskFile file = roll == 5 && !_disk.Exists(AgainFile) ? _disk.Create(AgainFile) : _disk.Open(File);
         using (IDiskFile own = _disk.Open(File)) own.Sync();
         file.Write(at, copy);

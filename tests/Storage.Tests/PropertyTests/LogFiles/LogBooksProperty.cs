@@ -4,7 +4,10 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
-/// <summary>What a log keeps count of, in orders that would take many damages in a row: which segments leave together, and which indexes it holds.</summary>
+/// <summary>
+/// Checks the log's bookkeeping in sequences that would otherwise need many corruptions in a row: which segments are dropped together, and which
+/// indexes the log holds.
+/// </summary>
 internal static class LogBooksProperty
 {
     public static void Run(DeterministicRandom random)
@@ -88,7 +91,7 @@ internal static class LogBooksProperty
         }
     }
 
-    /// <summary>An address that its form on disk cannot hold is refused.</summary>
+    /// <summary>Checks that an address is rejected if its on-disk form cannot represent it.</summary>
     private static void JudgeAddress(ref DeterministicRandom random)
     {
         long segment = (random.Next(2) << 31) + random.Between(-1, 1), offset = (random.Next(2) << 32) + random.Between(-1, 1);

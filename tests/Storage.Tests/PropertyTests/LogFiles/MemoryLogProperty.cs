@@ -7,7 +7,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
-/// <summary>The log in memory, which no simulated node uses, gives back after each drawn batch what a plain list holds.</summary>
+/// <summary>After each random batch, the in-memory log returns the same entries as a plain list. No simulated node uses this log.</summary>
 internal static class MemoryLogProperty
 {
     public static void Run(DeterministicRandom random)
@@ -30,7 +30,7 @@ internal static class MemoryLogProperty
                 DroppedBefore = batch.RestartsBehind > 0 ? batch.RestartsBehind + 1 : Math.Max(due.DroppedBefore, batch.DropBefore ?? 0),
             };
 
-            // Entries that are given again do not rest on a snapshot any more.
+            // Entries that are written again no longer count as dropped.
             if (batch.EntryCount > 0) due = due with { DroppedBefore = Math.Min(due.DroppedBefore, batch.Entries[0].Index) };
             List<Entry> given = [];
             LogRecovery found = log.Open(given.Add);
@@ -56,7 +56,7 @@ internal static class MemoryLogProperty
         }
         else if (random.Chance(0.25))
         {
-            // The whole log goes where its snapshot has been lost.
+            // The entire log is truncated if its snapshot has been lost.
             batch.TruncateFrom = next = random.Chance(0.2) ? 1 : random.Between(first, next);
         }
 

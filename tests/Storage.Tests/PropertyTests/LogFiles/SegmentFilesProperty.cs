@@ -12,7 +12,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
-/// <summary>A log whose directory lacks a segment that is needed (Y4), or still has segments that are dropped (S3).</summary>
+/// <summary>Checks a log whose directory lacks a needed segment (Y4), or still has dropped segments (S3).</summary>
 internal static class SegmentFilesProperty
 {
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 4096, ZeroAheadBytes = 4096, RecycledSegmentsMax = 0 };
@@ -40,7 +40,7 @@ internal static class SegmentFilesProperty
     private static string[] SegmentsOn(SimulatedDisk disk) =>
         [.. disk.Shown().Where(name => name.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
 
-    /// <summary>A pass tells once of the file that is gone, goes on to its end, and asks for a snapshot of the entries that were in it.</summary>
+    /// <summary>A scrub pass reports the missing file once, continues to its end, and requests a snapshot of the entries in that file.</summary>
     private static void JudgeScrub(WriteAheadLog log, SimulatedDisk disk, TestDice dice)
     {
         string gone = dice.Among(SegmentsOn(disk)[..^1]);
@@ -54,7 +54,7 @@ internal static class SegmentFilesProperty
             throw new XunitException($"{gone} with entries up to {highest} is gone, and a pass says {string.Join("; ", steps)}");
     }
 
-    /// <summary>A record that cannot be there refuses the log only in a segment that is needed, also where the record before the drop is unreadable.</summary>
+    /// <summary>An impossible record causes a rejection only in a needed segment, even if the record before the drop is unreadable.</summary>
     private static void JudgeInspection(WriteAheadLog log, SimulatedDisk disk, long covered, TestDice dice)
     {
         using SimulatedDisk before = disk.Copy();

@@ -12,8 +12,8 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
-/// The copy of term and vote alone. It reads files whose four halves are drawn one by one, by docs/internals/wal-format.md, each whole or with one flaw. Then it is
-/// written on a disk that refuses, and mended after damage.
+/// Checks the hard-state file in isolation. It first reads files whose four halves are generated one by one according to
+/// docs/internals/wal-format.md, each intact or with one flaw. It is then written on a disk that rejects writes, and repaired after corruption.
 /// </summary>
 internal sealed class VoteCopyProperty : IDisposable
 {
@@ -84,7 +84,7 @@ internal sealed class VoteCopyProperty : IDisposable
         new HardState(_random.Between(1, 50), new NodeId((uint)_random.Next(3))), (byte)_random.Between(1, 5), (1L << 32) + _random.Next(999),
         (ulong)_random.Next(3), (uint)_random.Between(1, 99), _random.Next(2) * _random.Between(1, 99));
 
-    /// <returns>What each half says that is there without a flaw.</returns>
+    /// <returns>The content of each half, or null for a half that is missing or flawed.</returns>
     private Half?[] DrawFile()
     {
         byte[] bytes = new byte[2 * PlaceBytes];
@@ -139,7 +139,7 @@ internal sealed class VoteCopyProperty : IDisposable
 
     private void JudgeWriting()
     {
-        // Another file than the one that was read last. An earlier process has failed to sync its name.
+        // Uses a different file from the one that was read last. An earlier process may have failed to sync its name.
         DrawFile();
         bool isNew = _disk.Shown().Count == 0;
         _disk.Faults = new FailingDirectory();
@@ -222,7 +222,7 @@ internal sealed class VoteCopyProperty : IDisposable
         return isWritten;
     }
 
-    /// <summary>A flaw in any half, a write that has landed in the other place too, or one that is lost.</summary>
+    /// <summary>Simulates a flaw in any half, a write that also landed in the other slot, or a lost write.</summary>
     private void Harm(VoteCopy due)
     {
         byte[] bytes = _disk.Peek(VoteCopy.File);

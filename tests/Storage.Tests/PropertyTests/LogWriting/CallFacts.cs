@@ -1,14 +1,14 @@
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>What one call of a log has asked of its disk, and what has come of it.</summary>
+/// <summary>The disk operations that one call of a log has requested, and their outcomes.</summary>
 internal sealed class CallFacts
 {
-    /// <summary>Operations that change something.</summary>
+    /// <summary>The number of operations that change the disk.</summary>
     public int Changes { get; set; }
 
     public int Refusals { get; set; }
 
-    /// <summary>The device has failed, or has refused a sync (D6).</summary>
+    /// <summary>Whether the device has failed, or has rejected a sync (D6).</summary>
     public bool HasFailed { get; set; }
 
     public bool HasCrashed { get; set; }
@@ -25,16 +25,16 @@ internal sealed class CallFacts
 
     public int CopyWrites { get; set; }
 
-    /// <summary>Writes over what the log has.</summary>
+    /// <summary>The number of writes over existing content of the log.</summary>
     public int Overwrites { get; set; }
 
     public int CacheDrops { get; set; }
 
-    /// <summary>A name has changed since the directory was synced.</summary>
+    /// <summary>Whether a file name has changed since the directory was synced.</summary>
     public bool HasUnsyncedName { get; set; }
 
     public bool HasUnsyncedSegmentName { get; set; }
 
-    /// <summary>The segment before the first one of the log has been removed, and the directory has not been synced since.</summary>
+    /// <summary>Whether the segment before the log's first one has been removed, and the directory has not been synced since.</summary>
     public bool HasUnsyncedBreak { get; set; }
 }

@@ -4,19 +4,22 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>Lets operations that change a disk fail by chance. Errors and refusals tend to come in rows; names, which seldom change, fail more often.</summary>
+/// <summary>
+/// Randomly fails operations that change a disk. I/O errors and full-disk errors tend to come in bursts. Renames and deletes are rare, so they
+/// fail more often.
+/// </summary>
 internal sealed class DrawnDiskFaults(ulong seed) : IDiskFaults
 {
     private DeterministicRandom _random = new(seed);
     private DiskFaultKind _last;
 
-    /// <summary>Of a write.</summary>
+    /// <summary>The probability that a write fails.</summary>
     public double Chance { get; set; }
 
-    /// <summary>Of all faults, the share of refusals for lack of room.</summary>
+    /// <summary>The share of all faults that are full-disk errors.</summary>
     public double FullShare { get; init; } = 0.6;
 
-    /// <summary>Told each operation that changes the disk, and what becomes of it.</summary>
+    /// <summary>Called with each operation that changes the disk, and with its fault.</summary>
     public Action<DiskOperation, DiskFaultKind>? Watcher { get; set; }
 
     public DiskFault Before(in DiskOperation operation)
@@ -26,13 +29,13 @@ internal sealed class DrawnDiskFaults(ulong seed) : IDiskFaults
         Watcher?.Invoke(operation, _last);
         if (_last == DiskFaultKind.None) return default;
 
-        // Two writes that end within different halves of a place of the copy would damage it.
+        // Two writes that end within different halves of a hard-state slot would corrupt it.
         return new DiskFault(_last, (int)(operation.File == VoteCopy.File ? 256 * _random.Next(3) : _random.Next(operation.Length + 50)));
     }
 
     private DiskFaultKind Draw(DiskOperationKind kind)
     {
-        // A refused sync is final, and would end most lives.
+        // A rejected sync is fatal, and would end most incarnations.
         bool mayBeFull = kind is not (DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) || _random.Chance(0.15);
         if (_last == DiskFaultKind.IoError && _random.Chance(0.3)) return _last;
         if (_last == DiskFaultKind.Full && mayBeFull && _random.Chance(0.4)) return _last;

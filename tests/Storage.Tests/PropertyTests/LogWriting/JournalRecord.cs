@@ -4,7 +4,7 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>The kinds of records, by their numbers in docs/internals/wal-format.md; and the header of a segment.</summary>
+/// <summary>The kinds of records, with their numbers from docs/internals/wal-format.md, and the segment header.</summary>
 internal enum JournalRole : byte
 {
     Header = 0,
@@ -17,7 +17,7 @@ internal enum JournalRole : byte
     Fill = 8,
 }
 
-/// <summary>A record or a header, as the log has handed it to its disk.</summary>
+/// <summary>A record or a header, as the log has written it to its disk.</summary>
 internal sealed class JournalRecord
 {
     public const int HeadBytes = 48, HeaderBytes = 512;
@@ -44,7 +44,7 @@ internal sealed class JournalRecord
 
     public LogState Before { get; }
 
-    /// <summary>Damage changes that of the last record.</summary>
+    /// <summary>The state of the log after this record. Injected corruption changes it for the last record.</summary>
     public LogState After { get; set; }
 
     public long End => Offset + Bytes.Length;
@@ -65,7 +65,7 @@ internal sealed class JournalRecord
 
     public static string FileOf(long segment, string suffix = "log") => $"wal-{segment:x16}.{suffix}";
 
-    /// <summary>A start may have ended while the segment was between two names.</summary>
+    /// <summary>Returns the segment's current file name. A startup may have ended while the segment was between two renames.</summary>
     public string FileOn(IDisk disk) => disk.Exists(File) ? File : FileOf(Segment, "again");
 
     public bool Holds(in Entry entry) => Entry with { Payload = entry.Payload } == entry && Entry.Payload.Span.SequenceEqual(entry.Payload.Span);

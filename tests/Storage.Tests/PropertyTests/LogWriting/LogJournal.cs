@@ -8,7 +8,7 @@ internal sealed class LogJournal
 {
     private static readonly LogState Empty = new();
 
-    /// <summary>Behind <see cref="Count"/> are those of a write that has not returned: a start may find them.</summary>
+    /// <summary>The records from <see cref="Count"/> onward belong to a write that has not returned, and a startup may still find them.</summary>
     private readonly List<JournalRecord> _records = [];
 
     public int Count { get; private set; }
@@ -21,7 +21,7 @@ internal sealed class LogJournal
 
     public JournalRecord this[int number] => _records[number];
 
-    /// <summary>A write of records, or the naming of a segment with this header, is about to be tried.</summary>
+    /// <summary>Registers a write of records, or the rename of a segment with this header, that is about to be attempted.</summary>
     public void Propose(long segment, long offset, ReadOnlySpan<byte> bytes)
     {
         _records.RemoveRange(Count, _records.Count - Count);
@@ -38,15 +38,15 @@ internal sealed class LogJournal
 
     public void OnSynced() => Durable = Count;
 
-    /// <summary>The log ends after so many.</summary>
+    /// <summary>Truncates the journal to the given number of records.</summary>
     public void CutTo(int count)
     {
         _records.RemoveRange(count, _records.Count - count);
         (Count, Durable) = (count, Math.Min(Durable, count));
     }
 
-    /// <summary>The process has ended: of what was not durable, the log keeps what is on the disk without a break.</summary>
-    /// <returns>False: a torn record is one bit away from whole, so that no reader can tell it from damage.</returns>
+    /// <summary>Finds the log's end after the process has ended. The log keeps the non-durable records that are on the disk without a gap.</summary>
+    /// <returns>False if a torn record is one bit away from being intact, so that no reader can distinguish it from corruption.</returns>
     public bool TryFindEnd(SimulatedDisk disk)
     {
         // The name of a segment without records may be gone.
@@ -54,17 +54,17 @@ internal sealed class LogJournal
         int wrong = 0;
         while (count < _records.Count && (wrong = CountWrongBits(disk, _records[count])) == 0) count++;
 
-        // The others stay in view: a later loss of power may undo what has overwritten them.
+        // The later records are kept in the list, because a later power loss may undo the write that has overwritten them.
         (Count, Durable) = (count, Math.Min(Durable, count));
         return wrong != 1;
     }
 
     public IEnumerable<JournalRecord> From(int number) => _records.Take(Count).Skip(number);
 
-    /// <summary>The last ones, for messages.</summary>
+    /// <summary>Lists the last records, for failure messages.</summary>
     public override string ToString() => string.Join(", ", From(Count - 12));
 
-    /// <returns>2: two or more.</returns>
+    /// <returns>The number of bits that differ on the disk, where 2 means two or more.</returns>
     public static int CountWrongBits(SimulatedDisk disk, JournalRecord record)
     {
         byte[] found = new byte[record.Bytes.Length];

@@ -6,13 +6,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <content>Damage, one place at a time and only where it is plain what follows from it: between two processes, and under the scrub.</content>
+/// <content>Injects corruption between two processes and under the scrub, one position at a time and only where the outcome is predictable.</content>
 internal sealed partial class LogLifeProperty
 {
-    /// <summary>Places that have been damaged under a running log, and that it has not put right.</summary>
+    /// <summary>The records that were corrupted while the log was running, and that it has not repaired.</summary>
     private readonly List<RottenPlace> _rotten = [];
 
-    /// <summary>The record that a start has marked as lost, and how many the journal had then.</summary>
+    /// <summary>The record that a startup has marked as lost, and the journal's record count at that time.</summary>
     private JournalRecord? _scar;
     private int _scarredAt;
 
@@ -23,7 +23,7 @@ internal sealed partial class LogLifeProperty
         /// <summary>A record that nothing needs.</summary>
         Needless,
 
-        /// <summary>An entry with others behind it.</summary>
+        /// <summary>An entry that has others after it.</summary>
         Gap,
 
         /// <summary>The last records.</summary>
@@ -81,7 +81,7 @@ internal sealed partial class LogLifeProperty
         return first == _journal.Count ? default : new Harm(HarmKind.End, _journal[first]);
     }
 
-    /// <summary>An entry or a vote that is followed by an entry, and by nothing that cuts the log or tells of other damage.</summary>
+    /// <summary>Picks an entry or a vote that is followed by an entry, and by nothing that truncates the log or records other corruption.</summary>
     private Harm DrawLostRecord()
     {
         List<JournalRecord> choices = [];
@@ -106,14 +106,14 @@ internal sealed partial class LogLifeProperty
         return new Harm(HarmKind.Needless, place, State.Entries[_random.Between(place.Index + 1, State.Last) - State.First].Entry.Position);
     }
 
-    /// <summary>Two bits: the checksum tells that from one.</summary>
+    /// <summary>Flips two bits, which the checksum distinguishes from one repairable bit.</summary>
     private void Spoil(JournalRecord record)
     {
         _disk.FlipBit(record.File, record.Offset + _random.Between(16, 31), (int)_random.Next(8));
         _disk.FlipBit(record.File, record.Offset + _random.Between(32, 47), (int)_random.Next(8));
     }
 
-    /// <summary>What a lost write may leave: a record with a right checksum for its place, which has followed another one.</summary>
+    /// <summary>Simulates a lost write, which may leave a record with a correct checksum for its address but a different predecessor.</summary>
     private void Unchain(JournalRecord record)
     {
         byte[] other = [.. record.Bytes];
@@ -142,7 +142,7 @@ internal sealed partial class LogLifeProperty
         ScrubOnePass();
     }
 
-    /// <summary>A pass puts right what can be, tells once of each segment with anything else, and gets rid of those (Y4).</summary>
+    /// <summary>A scrub pass repairs what it can, reports each segment with other corruption once, and removes those segments (Y4).</summary>
     private void ScrubOnePass()
     {
         long closed = IsRotting ? 0 : _journal.Last.Segment - State.FirstSegment, cacheDrops = 0;
@@ -172,7 +172,7 @@ internal sealed partial class LogLifeProperty
         List<RottenPlace> mended = _rotten.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
         _rotten.RemoveAll(mended.Contains);
 
-        // A repair that was refused may have landed all the same, and is not synced.
+        // A rejected repair may have reached the disk anyway, and is not synced.
         _isOver |= !IsAtEase && mended.Count > Seen.Overwrites;
         if (step.Damage.Length > 0)
         {
@@ -211,16 +211,16 @@ internal sealed partial class LogLifeProperty
         if (!isRight || found.LastIndex != State.Last || found.HardState != State.Vote) throw Broken($"is inspected, and shows {found}");
     }
 
-    /// <param name="Kind">What it means.</param>
+    /// <param name="Kind">The effect of the corruption on the log.</param>
     /// <param name="Place">The first record that is lost.</param>
-    /// <param name="Snapshot">Where a snapshot ends that has the lost entry; null: none has.</param>
+    /// <param name="Snapshot">The last position of a snapshot that covers the lost entry, or null if there is none.</param>
     private readonly record struct Harm(HarmKind Kind, JournalRecord? Place, LogPosition? Snapshot = null);
 
     private sealed class RottenPlace(JournalRecord record, bool isLost)
     {
         public JournalRecord Record => record;
 
-        /// <summary>It cannot be put right.</summary>
+        /// <summary>Whether the record cannot be repaired.</summary>
         public bool IsLost => isLost;
 
         public bool IsTold { get; set; }

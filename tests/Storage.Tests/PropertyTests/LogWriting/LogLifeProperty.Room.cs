@@ -2,28 +2,28 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <content>Drops, and the room that they give back (D7, S3).</content>
+/// <content>Checks drops, and the space that they free (D7, S3).</content>
 internal sealed partial class LogLifeProperty
 {
     private const long NotClosed = long.MaxValue;
 
-    /// <summary>The segment with a gap, and the one in which it was closed: they and all between leave only together. The default: there is none.</summary>
+    /// <summary>The segment with a gap and the one in which it was closed, or the default if there is none. This range is dropped only together.</summary>
     private (long From, long Through) _tie;
 
-    /// <summary>Segments may stay for longer: the start has lost an entry that took the place of theirs.</summary>
+    /// <summary>Whether segments may be kept longer, because startup found that an entry which had replaced theirs is lost.</summary>
     private bool _mayKeepMore;
 
-    /// <summary>A segment has been closed early, and there was no room to drop it: surely, and perhaps.</summary>
+    /// <summary>Whether a segment was certainly, or possibly, closed early while there was no space for its drop record.</summary>
     private (bool Must, bool May) _owesDrop;
 
-    /// <summary>What a new segment takes, as a drop reckons it.</summary>
+    /// <summary>The size of a new segment, as a drop estimates it.</summary>
     private long SuccessorBytes => JournalRecord.HeaderBytes + Math.Min(_options.SegmentBytes, _options.ZeroAheadBytes);
 
     private long NewFileBytes => Math.Min(_options.SegmentBytes, JournalRecord.HeaderBytes + _options.ZeroAheadBytes);
 
     private bool HasTie => _tie.From >= State.FirstSegment;
 
-    /// <summary>Closed segments wait for the one that is written to.</summary>
+    /// <summary>Whether closed segments can be dropped only together with the open one.</summary>
     private bool IsHeldBack => HasTie && _tie.From < _tie.Through && _tie.Through == _journal.Last.Segment;
 
     private void CloseGap()
@@ -50,7 +50,7 @@ internal sealed partial class LogLifeProperty
 
     private Outcome Drop(long index) => Write(new PersistBatch { DropBefore = index });
 
-    /// <summary>The first segment that has to stay if entries before an index need not.</summary>
+    /// <summary>Returns the first segment that must be kept if the entries before an index are not needed.</summary>
     private long FirstToKeep(LogState state, long index, long lastSegment)
     {
         long first = lastSegment;
@@ -62,15 +62,15 @@ internal sealed partial class LogLifeProperty
         return _tie.From >= state.FirstSegment && _tie.From < first && first <= _tie.Through ? _tie.From : first;
     }
 
-    /// <summary>A drop gives up just the segments that nothing needs.</summary>
+    /// <summary>Checks that a drop removes exactly the segments that nothing needs.</summary>
     private void JudgeDrop(JournalRecord drop)
     {
         long due = FirstToKeep(drop.Before, drop.Index, drop.Segment);
         if (drop.Term > due || (drop.Term < due && !_mayKeepMore)) throw Broken($"writes {drop}; the first segment that it needs is {due}");
     }
 
-    /// <param name="index">Entries before it are not needed.</param>
-    /// <param name="isAlone">The batch has nothing else.</param>
+    /// <param name="index">The first index that is still needed.</param>
+    /// <param name="isAlone">Whether the batch contains only the drop.</param>
     private void JudgeDropped(long index, bool isAlone)
     {
         JournalRecord before = _journal[_before.Count - 1];
@@ -84,7 +84,7 @@ internal sealed partial class LogLifeProperty
         if (drop is null || !IsAtEase) return;
         if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= NoteLimit) throw Broken("closes a segment that has room for a drop");
 
-        // A long segment without anything that is needed goes where room is short, if its successor has room beside it.
+        // A large segment without needed entries is dropped when free space is low, if its successor fits next to it.
         bool isWorthIt = drop.End > 2 * SuccessorBytes && _watch.FreeBytes < 4L * _options.SegmentBytes && _watch.FreeBytes > 2 * SuccessorBytes;
         bool isWrong = _journal.Last.Segment > drop.Segment
             ? !isWorthIt || Array.Exists(State.Entries, entry => entry.Segment == drop.Segment)

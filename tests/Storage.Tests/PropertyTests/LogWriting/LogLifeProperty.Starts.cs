@@ -9,17 +9,17 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <content>The end of a process, and the start of the next.</content>
+/// <content>Ends a process, and checks the startup of the next one.</content>
 internal sealed partial class LogLifeProperty
 {
     private long _bootId = 1;
 
-    /// <summary>A batch is gone that counted as acknowledged, and no start has come to its end since.</summary>
+    /// <summary>Whether a batch that counted as acknowledged is lost, and no startup has completed since.</summary>
     private bool _hasLost;
 
     private void Stop() => Stop(_random.Chance(0.5) ? null : Pick(PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle));
 
-    /// <param name="powerLoss">Null: the machine runs on.</param>
+    /// <param name="powerLoss">The kind of power loss, or null if the machine keeps running.</param>
     private void Stop(PowerLossPolicy? powerLoss)
     {
         _log!.Dispose();
@@ -59,7 +59,7 @@ internal sealed partial class LogLifeProperty
         _options = _options with { BootId = _bootId, MachineNote = _machine, Owner = new NodeIdentity(7), Life = _options.Life + 1 };
     }
 
-    /// <param name="harm">What has been done to the log since it was last open.</param>
+    /// <param name="harm">The corruption that was injected since the log was last open.</param>
     private void Start(Harm harm)
     {
         DrawOptions();
@@ -108,7 +108,7 @@ internal sealed partial class LogLifeProperty
             throw Broken($"has {State.Vote} and a snapshot of what precedes {State.RestsBefore}, and starts with {found}");
     }
 
-    /// <summary>The copy's word counts for the very log beside which it was written (D11, Y5).</summary>
+    /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
     private void JudgeBeliefInCopy(LogRecovery found, VoteCopy said, LogState before, bool isDamaged, bool mayHaveLost)
     {
         long committed = isDamaged || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));

@@ -7,22 +7,22 @@ using DEngine.Simulation.Oracle;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <content>Batches and syncs.</content>
+/// <content>Generates and checks batches and syncs.</content>
 internal sealed partial class LogLifeProperty
 {
     private long _term;
     private bool _isFinishing;
 
-    /// <summary>So many records of the journal are of batches that the log has taken.</summary>
+    /// <summary>The number of journal records that belong to batches which the log has accepted.</summary>
     private int _acknowledged;
 
-    /// <summary>The start has said that peers may fill the gap, and nothing has taken its place.</summary>
+    /// <summary>Whether startup has reported that peers may repair the gap, and nothing has replaced it since.</summary>
     private bool _mayBeFilled;
 
-    /// <summary>What the copy is to say while the node is recovering; null: a refused batch may have changed that.</summary>
+    /// <summary>The expected status in the hard-state file during a recovery, or null if a rejected batch may have changed it.</summary>
     private byte? _standing;
 
-    /// <summary>What it is to say is committed: one of the two, for a refused batch may have begun a recovery.</summary>
+    /// <summary>The two commit indexes that the hard-state file may have, because a rejected batch may have begun a recovery.</summary>
     private (long Low, long High) _committed;
 
     private PersistBatch DrawBatch()
@@ -67,8 +67,8 @@ internal sealed partial class LogLifeProperty
         return batch.TruncateFrom.Value;
     }
 
-    /// <param name="index">Its index.</param>
-    /// <param name="isAlone">It is the only record of its batch, so that it can be made to end at a limit.</param>
+    /// <param name="index">The index of the entry.</param>
+    /// <param name="isAlone">Whether the entry is the only record of its batch, so that it can be sized to end at a limit.</param>
     private Entry DrawEntry(long index, bool isAlone)
     {
         long length = _random.Next(Pick(40, 300, 300, 1500));
@@ -107,7 +107,7 @@ internal sealed partial class LogLifeProperty
         else if (count > 0) JudgePrice(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
         if (batch.EntryCount > 0 || batch.Recovery == RecoveryReason.None) CloseGap();
 
-        // The copy learns of the end with the next sync.
+        // The hard-state file records the end of the recovery with the next sync.
         if (batch.Recovery == RecoveryReason.None && _mayBeFilled) (_mayBeFilled, _standing) = (false, null);
         if (count > 0) _acknowledged = _journal.Count;
         _committed = (Math.Max(_committed.Low, batch.Committed), Math.Max(_committed.High, batch.Committed));
@@ -116,7 +116,7 @@ internal sealed partial class LogLifeProperty
 
     private bool CopyTellsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
 
-    /// <returns>How many records the batch has, but for its drop.</returns>
+    /// <returns>The number of records in the batch, excluding its drop record.</returns>
     private int JudgeRecordsOf(PersistBatch batch)
     {
         List<(JournalRole Role, long Index, long Term, Entry? Entry)> due = [];
@@ -140,14 +140,14 @@ internal sealed partial class LogLifeProperty
         return due.Count;
     }
 
-    /// <summary>Of a batch without a drop: it begins a segment only if it must, and takes nothing but its write.</summary>
+    /// <summary>Checks that a batch without a drop starts a new segment only if it must, and otherwise costs only its write.</summary>
     private void JudgePrice(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
     {
         JournalRecord before = _journal[_before.Count - 1], first = _journal[_before.Count];
         bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
         if (first.Role == JournalRole.Header)
         {
-            // A cut is reckoned with a record of its own, also where an entry stands for it.
+            // The log reserves a record for a truncation, even if an entry implies it.
             long bytes = _journal.Last.End - first.End + (batch is { TruncateFrom: not null, EntryCount: > 0 } ? JournalRecord.HeadBytes : 0);
             if (before.Role == JournalRole.Header || before.End + bytes <= (isNote ? NoteLimit : _options.SegmentBytes - NoteBytes))
                 throw Broken($"closes a segment at {before.End}, where {bytes} bytes more have room");
@@ -160,7 +160,7 @@ internal sealed partial class LogLifeProperty
             throw Broken("makes a file longer that has room, so that the next sync has its length to write");
     }
 
-    /// <summary>Up to where notes surely have room in the segment in which the call began.</summary>
+    /// <summary>The offset up to which control records certainly fit in the segment in which the call began.</summary>
     private long NoteLimit => Math.Max(_options.SegmentBytes, _watch.HasRefused ? 0 : _before.FileBytes);
 
     private void JudgeRefusal(PersistBatch batch)
@@ -182,7 +182,7 @@ internal sealed partial class LogLifeProperty
         return outcome;
     }
 
-    /// <summary>After a sync the copy says what the log holds (D4, D10, D11).</summary>
+    /// <summary>Checks that the hard-state file matches the log after a sync (D4, D10, D11).</summary>
     private void JudgeCopy()
     {
         if (_watch.IsCopyInDoubt || Seen.IsCopyRefused) return;
@@ -207,7 +207,7 @@ internal sealed partial class LogLifeProperty
         JudgeCopy();
     }
 
-    /// <summary>More notes in a row than a segment keeps room for.</summary>
+    /// <summary>Writes a series of control records, which may exceed the space that a segment reserves for them.</summary>
     private void UseUpNotes()
     {
         bool drops = _random.Chance(0.5);

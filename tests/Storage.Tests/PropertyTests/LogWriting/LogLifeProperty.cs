@@ -7,8 +7,9 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <summary>
-/// One small write-ahead log through several processes: drawn calls, on a disk that refuses, fails, loses power and is damaged. What the log writes goes into
-/// a journal. The calls say what must be in the journal; the journal says what a start must find and which files must be there.
+/// Runs one small write-ahead log through several processes, with random calls, on a disk that fills up, fails, loses power and is corrupted.
+/// Everything that the log writes goes into a journal. The calls determine what the journal must contain, and the journal determines what a
+/// startup must find and which files must exist.
 /// </summary>
 internal sealed partial class LogLifeProperty : IDisposable
 {
@@ -20,20 +21,20 @@ internal sealed partial class LogLifeProperty : IDisposable
     private readonly MachineNote _machine = new();
     private readonly double _faultChance;
 
-    /// <summary>Segments have several MiB.</summary>
+    /// <summary>Whether segments have a size of several MiB.</summary>
     private readonly bool _isLarge;
     private DeterministicRandom _random;
     private WriteAheadLogOptions _options = new();
     private WatchedLogDisk _watch;
     private WriteAheadLog? _log;
 
-    /// <summary>The model cannot say what a start would find.</summary>
+    /// <summary>Whether the run must end, because the model cannot predict what a startup would find.</summary>
     private bool _isOver;
 
-    /// <summary>So many records of the journal the log has reported as durable.</summary>
+    /// <summary>The number of journal records that the log has reported as durable.</summary>
     private int _vouched;
 
-    /// <summary>So many there were when the call began, and so long was the file of the last segment.</summary>
+    /// <summary>The number of journal records, and the length of the last segment's file, when the call began.</summary>
     private (int Count, long FileBytes) _before;
 
     private LogLifeProperty(DeterministicRandom random)
@@ -80,7 +81,7 @@ internal sealed partial class LogLifeProperty : IDisposable
 
     private void Step()
     {
-        // A gap that has just been closed holds segments back for a short while only.
+        // A gap that has just been closed holds segments back only briefly, so a drop is made more likely then.
         long roll = IsHeldBack && _random.Chance(0.5) ? 0 : _random.Next(100);
         switch (roll)
         {
@@ -121,9 +122,9 @@ internal sealed partial class LogLifeProperty : IDisposable
         if (_log is not null && _log.SegmentCount != _journal.Last.Segment - State.FirstSegment + 1) throw Broken($"counts {_log.SegmentCount} segments");
     }
 
-    /// <summary>Makes a call, and judges how it ends.</summary>
-    /// <param name="call">Of the log.</param>
-    /// <param name="mayBeRefused">For lack of room, with the log as good as before.</param>
+    /// <summary>Makes a call, and checks its outcome.</summary>
+    /// <param name="call">A call of the log.</param>
+    /// <param name="mayBeRefused">Whether the call may be rejected because the disk is full, which leaves the log usable.</param>
     private Outcome Call(Action call, bool mayBeRefused = false)
     {
         _watch.Call = new CallFacts();
@@ -157,7 +158,7 @@ internal sealed partial class LogLifeProperty : IDisposable
         return outcome;
     }
 
-    /// <summary>A failure has a cause, is final, and leaves a note if and only if acknowledged entries may be lost (D6).</summary>
+    /// <summary>A failure has a cause, is final, and leaves a loss marker if and only if acknowledged entries may be lost (D6).</summary>
     private void JudgeFailure(IOException error, bool mayBeRefused)
     {
         if (mayBeRefused ? !(Seen.HasFailed || Seen.IsCopyRefused) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
@@ -168,7 +169,7 @@ internal sealed partial class LogLifeProperty : IDisposable
         bool isNoted = Seen.HasNoteFailed ? _machine.IsThere : !_machine.IsThere && _disk.Exists(WatchedLogDisk.Note) && !Seen.HasUnsyncedName;
         if (_machine.Writes > 0 && !isNoted) throw Broken("has its note of a loss neither durable on a disk that takes it, nor else with the machine");
 
-        // After its last step a log is only disposed of.
+        // After Finish, the only valid call is Dispose.
         if (!_watch.IsRunning || (_isFinishing && _journal.Count > _before.Count)) return;
         _watch.Call = new CallFacts { HasFailed = true };
         ExpectUnusable();

@@ -5,30 +5,33 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>What a log holds after a record, by docs/internals/wal-format.md. It follows from all that was ever written, whichever segments are left.</summary>
+/// <summary>
+/// The content of a log after a record, according to docs/internals/wal-format.md. It follows from everything that was ever written, whichever
+/// segments still exist.
+/// </summary>
 internal sealed record LogState
 {
     public HardState Vote { get; init; }
 
-    /// <summary>The index of the first entry, were it there.</summary>
+    /// <summary>The index of the first entry, or the index that it would have if the log is empty.</summary>
     public long First { get; init; } = 1;
 
     public JournalRecord[] Entries { get; init; } = [];
 
-    /// <summary>An entry that damage has taken, and all behind it; null: there is none, or something has taken their place.</summary>
+    /// <summary>An entry that was lost to corruption and all entries after it, or null if there is none or they have been replaced.</summary>
     public JournalRecord[]? Gap { get; init; }
 
-    /// <summary>The gap is filled, and the end of the recovery is not written yet.</summary>
+    /// <summary>Whether the gap is repaired, but the end of the recovery is not written yet.</summary>
     public bool IsHalfFilled { get; init; }
 
-    /// <summary>A snapshot has the entries before this index.</summary>
+    /// <summary>The index before which a snapshot covers all entries.</summary>
     public long RestsBefore { get; init; } = 1;
 
     public long FirstSegment { get; init; } = 1;
 
     public RecoveryReason Recovery { get; init; }
 
-    /// <summary>0: what is acknowledged is synced.</summary>
+    /// <summary>The boot ID, or 0 if entries are synced before they are acknowledged.</summary>
     public long BootId { get; init; }
 
     public long Last => First + Entries.Length - 1;

@@ -9,8 +9,8 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <summary>
-/// The disk of one process with a log. Enters what is written into the journal, and holds each operation against the order that docs/internals/wal-format.md promises:
-/// a wrong order does harm only if the power goes at that very place.
+/// The disk of one process with a log. It records each write in the journal, and checks each operation against the order that
+/// docs/internals/wal-format.md promises, because a wrong order would cause harm only if the power failed at that exact point.
 /// </summary>
 internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, WriteAheadLogOptions options) : IDisk
 {
@@ -23,26 +23,26 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
 
     public CallFacts Call { get; set; } = new();
 
-    /// <summary>Others share the volume, so this does not follow from the files.</summary>
+    /// <summary>The free space. It does not follow from the files, because others share the volume.</summary>
     public long FreeBytes { get; set; } = long.MaxValue;
 
-    /// <summary>The log has been opened.</summary>
+    /// <summary>Whether the log has been opened.</summary>
     public bool IsRunning { get; set; }
 
     public bool HasRefused { get; private set; }
 
-    /// <summary>A file that is no segment could not be deleted, and may stay until the next start.</summary>
+    /// <summary>Whether a file other than a segment could not be deleted, and may remain until the next startup.</summary>
     public bool HasStrayFile { get; private set; }
 
-    /// <summary>Part of a refused write may be behind the end.</summary>
+    /// <summary>Whether part of a rejected write may be on the disk after the end of the log.</summary>
     public bool HasLeftover { get; private set; }
 
-    /// <summary>The last write of the copy was refused.</summary>
+    /// <summary>Whether the last write of the hard-state file was rejected.</summary>
     public bool IsCopyInDoubt { get; private set; }
 
     public bool IsCopyUnsynced { get; private set; }
 
-    /// <summary>How far the log goes, by what a loss of power leaves of the copy.</summary>
+    /// <summary>The end of the log that the hard-state file would show after a power loss.</summary>
     public long DurableReach { get; private set; }
 
     public IDiskFile Create(string name)
@@ -96,7 +96,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
 
     public XunitException Broken(string what) => new($"a log {what}. It ends with {journal}");
 
-    /// <returns>0: it is no segment.</returns>
+    /// <returns>The sequence number, or 0 if the name is not that of a segment.</returns>
     private static long SegmentOf(string name) =>
         IsNamed(name, ".log") ? long.Parse(name.AsSpan(4, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture) : 0;
 
@@ -183,7 +183,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         Call.HasSegmentSyncFailed |= isSegmentSync;
         Call.HasFailed |= error is not DiskFullException || isSegmentSync || (isSync && IsRunning);
 
-        // Without an error of the device a name that is taken is the log's own fault.
+        // A failure to create the marker because it already exists is the log's own fault, and not a device error.
         Call.HasNoteFailed |= name == Note && !(kind == DiskOperationKind.Create && disk.Exists(Note));
         if (error is not DiskFullException) return;
         Call.Refusals++;

@@ -8,7 +8,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>The files of a drawn history of a log, written without the engine. Its segments are short, so most records are at a border.</summary>
+/// <summary>The files of a random log history, written without the engine. The segments are short, so most records are at a boundary.</summary>
 internal sealed class DrawnSegments
 {
     private readonly TestDice _dice;
@@ -21,8 +21,8 @@ internal sealed class DrawnSegments
     private long _synced;
     private uint _chain;
 
-    /// <param name="dice">Draws the history.</param>
-    /// <param name="wasDamaged">Earlier starts may have found damage, and marked it.</param>
+    /// <param name="dice">Generates the history.</param>
+    /// <param name="wasDamaged">Whether earlier startups may have found corruption and marked it.</param>
     public DrawnSegments(TestDice dice, bool wasDamaged)
     {
         _dice = dice;
@@ -71,16 +71,16 @@ internal sealed class DrawnSegments
         }
     }
 
-    /// <summary>Those of the files that are there, in order.</summary>
+    /// <summary>The headers and records of the existing files, in order.</summary>
     public List<LogPart> Parts { get; } = [];
 
-    /// <summary>Where the next record would go.</summary>
+    /// <summary>The address of the next record.</summary>
     public long End { get; private set; }
 
-    /// <summary>Where the log ended at the last start that found damage: the copy of the vote says at least that.</summary>
+    /// <summary>The end of the log at the last startup that found corruption. The hard-state file records at least this address.</summary>
     public long OpenedAt { get; private set; }
 
-    /// <summary>Behind its records a file has zeros or, if it is recycled, old bytes; or nothing.</summary>
+    /// <summary>Writes the files. After its records, a file has zeros, or old bytes if it is recycled, or nothing.</summary>
     public Dictionary<long, byte[]> PutOn(IDisk disk)
     {
         Dictionary<long, byte[]> files = [];
@@ -119,7 +119,7 @@ internal sealed class DrawnSegments
         (End, _chain, _state) = (End + part.Length, part.Chain, after);
     }
 
-    /// <summary>Some records end exactly with a sector or just behind it, and some have sectors in which at most one bit is set.</summary>
+    /// <summary>Appends an entry. Some records end exactly at a sector boundary or just after it, and some have sectors with at most one bit set.</summary>
     private void Append()
     {
         int toBorder = (int)(-(End + LogBytes.RecordBytes) & (LogBytes.SectorBytes - 1));
@@ -143,7 +143,7 @@ internal sealed class DrawnSegments
         Add(RecordKind.Life, LogBytes.Note(life.BootId, (long)recovery), _state with { Life = life });
     }
 
-    /// <summary>Behind a newer snapshot; or from the first entry, as after the loss of the only one.</summary>
+    /// <summary>Restarts the log after a newer snapshot, or from the first entry, as after the loss of the only snapshot.</summary>
     private void BeginAnew()
     {
         long snapshot = _dice.Chance(0.2) ? 0 : _dice.Between(_state.RestsBefore, _nextEntry + 3);
@@ -155,7 +155,7 @@ internal sealed class DrawnSegments
         Append();
     }
 
-    /// <summary>The files go, or stay, or only the last of them has gone.</summary>
+    /// <summary>Writes a drop record. The dropped files are all removed, or all kept, or only the last of them is removed.</summary>
     private void Drop()
     {
         long index = _dice.Chance(0.4) ? _nextEntry : _dice.Between(_state.RestsBefore, _nextEntry);
@@ -167,7 +167,7 @@ internal sealed class DrawnSegments
         _firstNeeded = firstNeeded;
     }
 
-    /// <summary>What a start writes that finds the first segments gone, and the note of that lost: it names no index.</summary>
+    /// <summary>Writes the drop record without an index that a startup writes if the first segments are gone and their drop record is lost.</summary>
     private void DropAllBefore()
     {
         if (_state.Next != _nextEntry) return;
@@ -176,7 +176,9 @@ internal sealed class DrawnSegments
         Parts.RemoveAll(part => part.Sequence < _firstNeeded);
     }
 
-    /// <summary>A start has found a place unreadable, and a leader has given the node a new log. The end that the mark names may be lost too.</summary>
+    /// <summary>
+    /// Simulates a startup that has marked a region as unreadable, after which a leader has sent a new log. The end that the mark records may be lost too.
+    /// </summary>
     private void Mark()
     {
         LogPart part = _dice.Among(Parts.FindAll(part => part.Sequence >= _firstNeeded));

@@ -8,8 +8,8 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// What a start must make of each header and record of a drawn log, by the table "Recovery" of docs/internals/wal-format.md. It computes no checksum and searches no
-/// file: it knows where the parts are, and how many bits of each are wrong.
+/// Computes how a startup must treat each header and record of a generated log, according to "Recovery" in docs/internals/wal-format.md. It
+/// computes no checksum and searches no file, because it knows where the parts are and how many bits of each are wrong.
 /// </summary>
 internal sealed class ExpectedReplay
 {
@@ -19,7 +19,7 @@ internal sealed class ExpectedReplay
     private readonly int _mendBytesMax;
     private long _openGap;
 
-    /// <summary>From here on the writer knew of all damage.</summary>
+    /// <summary>The address from which the writer knew of all corruption.</summary>
     private long _knownFrom;
 
     public ExpectedReplay(List<LogPart> parts, Dictionary<long, byte[]> files, long reach, int mendBytesMax)
@@ -44,37 +44,37 @@ internal sealed class ExpectedReplay
 
     public long FirstRead { get; }
 
-    /// <summary>Something stands behind the end, and no header says that the file is a recycled one.</summary>
+    /// <summary>Whether there are bytes after the end, and no header shows that the file is recycled.</summary>
     public bool HasUnexplainedBytes { get; }
 
-    /// <summary>The last file has no room for a record, and no drawn segment is full.</summary>
+    /// <summary>Whether the last file is too short for another record. No generated segment is full, so it must have been truncated.</summary>
     public bool IsCutShort { get; }
 
-    /// <summary>Records, in order.</summary>
+    /// <summary>The accepted records, in order.</summary>
     public List<LogPart> Believed { get; } = [];
 
     public List<ByteRepair> Repairs { get; } = [];
 
-    /// <summary>Places that are to be marked now for the first time.</summary>
+    /// <summary>The regions that must now be marked as lost for the first time.</summary>
     public List<LostRegion> Lost { get; } = [];
 
-    /// <summary>Headers that are made anew without loss.</summary>
+    /// <summary>The headers that are rebuilt without loss.</summary>
     public List<LogPart> Rebuilt { get; } = [];
 
     public List<(long Sequence, uint Previous)> Guessed { get; } = [];
 
-    /// <summary>Headers that earlier starts have guessed.</summary>
+    /// <summary>The headers that earlier startups have guessed.</summary>
     public List<LogPart> OldGuesses { get; } = [];
 
-    /// <summary>Places that count as damaged, and words that the report of each has.</summary>
+    /// <summary>The addresses that count as corrupted, each with words that its report must contain.</summary>
     public List<(long Address, string Words)> Damages { get; } = [];
 
     public List<(long Sequence, long End)> Ends { get; } = [];
 
-    /// <summary>Bytes behind the end that are to be reported as torn. In a recycled file only those count for certain that look like records.</summary>
+    /// <summary>The range of bytes after the end to report as torn. In a recycled file, only bytes that look like records are certain to count.</summary>
     public (long Min, long Max) Torn { get; private set; }
 
-    /// <summary>Of the writer, at the last part that is believed.</summary>
+    /// <summary>The writer's state at the last accepted part.</summary>
     public WriterState State { get; private set; }
 
     public HardState Vote { get; private set; }
@@ -91,10 +91,10 @@ internal sealed class ExpectedReplay
 
     public bool IsTailLost { get; private set; }
 
-    /// <summary>Also if the damage does not count any more.</summary>
+    /// <summary>Whether any corruption was found, even if it no longer counts.</summary>
     public bool HasMetDamage { get; private set; }
 
-    /// <summary>Since the last damage there has been no entry, nor a start that knew of it.</summary>
+    /// <summary>Whether the last corruption is followed neither by an entry nor by a startup that knew of it.</summary>
     public bool IsBehindDamage { get; private set; }
 
     public void LoseTail()
@@ -103,7 +103,9 @@ internal sealed class ExpectedReplay
         Report(End, "shows that the log was durable");
     }
 
-    /// <summary>The first segment that stays when those before one are not needed: a gap leaves only together with what has closed it.</summary>
+    /// <summary>
+    /// Returns the first segment to keep if those before the given one are not needed. A gap is dropped only with the segment that closed it.
+    /// </summary>
     public long FirstToKeep(long sequence)
     {
         long first = _openGap > 0 ? Math.Min(sequence, _openGap) : sequence;
@@ -187,7 +189,7 @@ internal sealed class ExpectedReplay
         }
     }
 
-    /// <summary>Only a record of several sectors can be torn. A sector that was not written has zeros, or in a recycled file anything.</summary>
+    /// <summary>Only a record of several sectors can be torn. An unwritten sector contains zeros, or arbitrary bytes in a recycled file.</summary>
     private bool TryMend(LogPart record, bool mayBeTorn, bool isRecycled)
     {
         if (record.WrongBits > 1 || record.Length > _mendBytesMax || record.Previous != Chain) return false;
@@ -220,7 +222,7 @@ internal sealed class ExpectedReplay
         return isRecycled ? (end - (uint)End, written - (uint)End) : (used - (uint)End, used - (uint)End);
     }
 
-    /// <summary>Behind other damage it is not known where the log stood.</summary>
+    /// <summary>Describes the lost entries. After earlier corruption, the log's position is unknown, so the description is empty.</summary>
     private string Range(List<LogPart> behind)
     {
         long highest = behind.Where(part => part.HoldsEntry).Select(part => part.Index).DefaultIfEmpty().Max();
@@ -264,7 +266,7 @@ internal sealed class ExpectedReplay
         if (Damages.RemoveAll(damage => damage.Address >> 32 < FirstNeeded) > 0 && Damages.Count == 0) _knownFrom = 0;
     }
 
-    /// <summary>The end of a recovery makes up for the damage that the node knew of, and for no other (Y2).</summary>
+    /// <summary>The end of a recovery resolves only the corruption that the node knew of (Y2).</summary>
     private void TakeLife(LogIncarnation life, long address)
     {
         Life = life;

@@ -10,8 +10,8 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// One header or record of a drawn log gets a right checksum over what cannot be there, as if it were of another log, time or program. A start refuses the log,
-/// or does not take those bytes for a record.
+/// Gives one header or record of a generated log impossible content with a correct checksum, as if it came from another log, time or release.
+/// A startup must either reject the log or not accept those bytes as a record.
 /// </summary>
 internal static class ForgedLogProperty
 {
@@ -38,7 +38,7 @@ internal static class ForgedLogProperty
     private static bool IsRead(DrawnSegments log, LogPart part) =>
         log.Parts.Count(other => other.IsHeader && other.Sequence > part.Sequence) == log.Parts[^1].Sequence - part.Sequence;
 
-    /// <returns>Words of the refusal.</returns>
+    /// <returns>Words that the rejection must contain.</returns>
     private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, DrawnSegments log, TestDice dice)
     {
         // Without its header a segment can still show that the one before it ends too early.
@@ -55,7 +55,7 @@ internal static class ForgedLogProperty
         return field switch { 12 => "format version", 16 => "does not match its header", _ => "does not continue" };
     }
 
-    /// <returns>Words of the refusal; null: the bytes are no record.</returns>
+    /// <returns>Words that the rejection must contain, or null if the bytes must not be accepted as a record.</returns>
     private static string? ForgeRecord(byte[] bytes, LogPart record, LogPart before, TestDice dice)
     {
         string? refusal = null;
@@ -78,7 +78,7 @@ internal static class ForgedLogProperty
                 LogBytes.Flip(bytes, dice.Between(112, 127));
                 break;
             case 5:
-                // It has its checksum with another length than its own.
+                // The checksum is computed with a different length than the record's real one.
                 flip = dice.Between(67, 74);
                 LogBytes.Flip(bytes, flip);
                 break;

@@ -14,7 +14,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>The encoders and readers of the log's files, with drawn values, against docs/internals/wal-format.md.</summary>
+/// <summary>Checks the encoders and readers of the log's files against docs/internals/wal-format.md, with random values.</summary>
 internal static class FormatProperty
 {
     public static void Run(DeterministicRandom random)
@@ -28,7 +28,7 @@ internal static class FormatProperty
         for (int i = 0; i < 8; i++) Lives(dice);
     }
 
-    /// <summary>The buffer is used again, so it has old bytes. It stays while it fits and is not too large to be kept.</summary>
+    /// <summary>The buffer is reused, so it has old bytes. It is kept while it is large enough and does not exceed the retained size.</summary>
     public static void Records(TestDice dice, RecordBuffer buffer, int keptBytesMax)
     {
         for (int write = 0; write < 6; write++)
@@ -71,7 +71,7 @@ internal static class FormatProperty
         Holds(!SegmentHeader.TryRead(bytes, out _) && SegmentHeader.TryRepair(bytes, out read, out int at) && read == header && at == bit / 8);
     }
 
-    /// <summary>A reader gives the file's bytes in any order. It asks the disk for none that it has just given, and for a whole file in few reads.</summary>
+    /// <summary>A reader returns the file's bytes in any order. It never rereads bytes that it has just returned, and reads a file in few calls.</summary>
     private static void Reader(TestDice dice)
     {
         using var disk = new SimulatedDisk();
@@ -102,7 +102,7 @@ internal static class FormatProperty
         Holds(SegmentName.IsLeftover(name) == (suffix is "new" or "old" or "again"));
     }
 
-    /// <summary>Of two votes the later counts, and of the reasons for a recovery the gravest.</summary>
+    /// <summary>The later of two votes wins, and so does the most severe recovery reason.</summary>
     private static void Lives(TestDice dice)
     {
         HardState one = new(dice.Below(3), new NodeId((uint)dice.Below(3))), other = new(dice.Below(3), new NodeId((uint)dice.Below(3)));

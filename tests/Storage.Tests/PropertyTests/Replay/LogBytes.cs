@@ -4,7 +4,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Headers and records as docs/internals/wal-format.md describes them, made without the engine's encoders.</summary>
+/// <summary>Builds headers and records as docs/internals/wal-format.md describes them, without the engine's encoders.</summary>
 internal static class LogBytes
 {
     public const int SectorBytes = 512, RecordBytes = 48;
@@ -47,7 +47,7 @@ internal static class LogBytes
 
     public static Entry Note(long index, long term) => new(new LogPosition(term, index), 0, default);
 
-    /// <summary>Gives the bytes their checksum. At the beginning of a segment they are a header.</summary>
+    /// <summary>Writes the checksum into the bytes. Bytes at the beginning of a segment are treated as a header.</summary>
     public static byte[] Seal(byte[] bytes, long address)
     {
         if ((uint)address == 0) Put(bytes, 8, 4, Crc32C.Compute(bytes.AsSpan(12)));

@@ -12,8 +12,8 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// A real log lives several short lives under a <see cref="LoggingNode"/>. Between them any of its headers and records become unreadable, also in the middle of
-/// a recovery, of a fill or of a drop.
+/// Runs a real log through several short incarnations under a <see cref="LoggingNode"/>. Between them, any header or record may become
+/// unreadable, even in the middle of a recovery, a repair or a drop.
 /// </summary>
 internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
 {
@@ -31,7 +31,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     private bool _wasDamaged;
     private long _highestWritten;
 
-    /// <summary>Where the snapshot ended that has been lost; 0: none has.</summary>
+    /// <summary>The last index of the snapshot that has been lost, or 0 if none has.</summary>
     private long _lostSnapshot;
 
     public static void Run(DeterministicRandom random)
@@ -63,7 +63,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         }
     }
 
-    /// <returns>False: the process ends, half-way through a fill, or before the files of a drop are gone.</returns>
+    /// <returns>False if the process ends, either halfway through a repair or before the files of a drop are removed.</returns>
     private bool Step(WriteAheadLog log)
     {
         if (_node.Step() is not { } batch) return true;
@@ -85,7 +85,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         return files.Length == 0 && !_node.IsHalfFilled;
     }
 
-    /// <summary>Two flipped bits are never taken for one.</summary>
+    /// <summary>Corrupts random regions with two flipped bits each, which are never mistaken for one.</summary>
     private List<DiskRegion> Damage(List<DiskRegion> places)
     {
         List<DiskRegion> hit = [];
@@ -114,7 +114,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         LogRecovery found = log.Open(entries.Add, snapshot);
         _node.Story.Add($"a start from {snapshot}: {found.Recovery}, up to {found.LastPosition}");
 
-        // What a node does with it.
+        // Processes the result as a node does.
         long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery == RecoveryReason.None ? entries[0].Index : 0) - 1;
         bool isMissing = restsOn > snapshot.Index;
         var assembly = new LogAssembly(snapshot, isIncomplete: found.Recovery != RecoveryReason.None || isMissing);
@@ -125,7 +125,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new XunitException("a log does not miss its snapshot");
         if (!losesSnapshot)
         {
-            // Tolerated: a log that damage has emptied may take itself to begin behind entries that it once had. Its node then recovers once more.
+            // This is tolerated: a log that corruption has emptied may assume that it begins after entries that it once had. Its node then recovers again.
             bool isKnownBug = _wasDamaged && entries.Count == 0 && restsOn <= _highestWritten;
             if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
                 throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");
@@ -148,7 +148,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);
         _node.Behind = mayBeFilled ? [.. found.Behind!.Select(entry => entry.Position)] : null;
 
-        // Pieces may be of dropped segments, which this start has removed.
+        // Pieces may come from dropped segments, which this startup has removed.
         bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;
         _node.ForPeers = isMissing ? given : keepsPieces ? [.. found.Pieces!.SelectMany(piece => piece).Select(entry => entry.Position)] : [];
         (_node.Log, _node.Snapshot, _node.IsRecovering, _node.IsHalfFilled) = (kept, snapshot, found.Recovery != RecoveryReason.None || isMissing, false);

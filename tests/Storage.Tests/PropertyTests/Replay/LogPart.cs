@@ -5,15 +5,15 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>What the writer of a log knew at some moment.</summary>
+/// <summary>The state of a log's writer at one moment.</summary>
 /// <param name="Entries">The log.</param>
-/// <param name="Next">What a header would say of the next index.</param>
-/// <param name="RestsBefore">Entries before this index have been given up for a snapshot.</param>
+/// <param name="Next">The next index, as a header would record it.</param>
+/// <param name="RestsBefore">The index before which entries have been dropped for a snapshot.</param>
 /// <param name="Vote">Term and vote.</param>
-/// <param name="Life">How the node lived.</param>
+/// <param name="Life">The node's boot ID and recovery reason.</param>
 internal sealed record WriterState(Entry[] Entries, long Next, long RestsBefore, HardState Vote, LogIncarnation Life);
 
-/// <summary>A header or a record of a drawn log: as it was written, and as the disk shows it.</summary>
+/// <summary>A header or a record of a generated log, both as it was written and as it is on the disk.</summary>
 internal sealed class LogPart(long address, byte[] written, WriterState after)
 {
     public long Address => address;
@@ -28,12 +28,12 @@ internal sealed class LogPart(long address, byte[] written, WriterState after)
 
     public byte[] Written { get; private set; } = written;
 
-    /// <summary>Shorter where the file is cut short.</summary>
+    /// <summary>The bytes on the disk. They are shorter than the written ones if the file is truncated.</summary>
     public byte[] Shown { get; private set; } = written;
 
     public int WrongBits { get; private set; }
 
-    /// <summary>Of a header: its file ends with the last record.</summary>
+    /// <summary>Whether this header's file ends with its last record.</summary>
     public bool IsFull { get; set; }
 
     public bool IsHeader => Offset == 0;
@@ -50,7 +50,7 @@ internal sealed class LogPart(long address, byte[] written, WriterState after)
 
     public uint Previous => (uint)Number(IsHeader ? 44 : 4);
 
-    /// <summary>What the record behind it is chained to.</summary>
+    /// <summary>The checksum to which the next record is chained.</summary>
     public uint Chain => IsHeader ? Previous : (uint)Number(Kind == RecordKind.Lost ? 24 : 0);
 
     public bool IsRecycled => (Written[56] & 1) != 0;
@@ -59,7 +59,7 @@ internal sealed class LogPart(long address, byte[] written, WriterState after)
 
     public void Rewrite(byte[] bytes) => Shown = Written = bytes;
 
-    /// <summary>Damage of several bits is made an even number of them: CRC-32C never takes that for one flipped bit.</summary>
+    /// <summary>Sets the bytes on the disk. Several wrong bits are made an even number, which CRC-32C never mistakes for one flipped bit.</summary>
     public void Show(byte[] bytes)
     {
         (Shown, WrongBits) = (bytes, bytes.Length < Length ? 2 : 0);

@@ -7,16 +7,16 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>One start of a log, by what the node had at the end of its last life, and by the places that have become unreadable since.</summary>
-/// <param name="node">As it was then.</param>
-/// <param name="places">Of the segments that are needed.</param>
-/// <param name="lost">Those of them that are unreadable.</param>
+/// <summary>Checks one startup of a log against the node's state at the end of its last incarnation, and the regions corrupted since.</summary>
+/// <param name="node">The node, as it was at the end of its last incarnation.</param>
+/// <param name="places">The regions of the segments that are needed.</param>
+/// <param name="lost">The needed regions that are unreadable.</param>
 internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, List<DiskRegion> lost)
 {
-    /// <summary>Nothing that a start says is false, whatever is lost.</summary>
-    /// <param name="found">What the log says.</param>
-    /// <param name="entries">What it gives back.</param>
-    /// <param name="log">What the node makes of that behind its snapshot.</param>
+    /// <summary>Checks that a startup reports nothing false, whatever is lost.</summary>
+    /// <param name="found">The result of opening the log.</param>
+    /// <param name="entries">The entries that the log returns.</param>
+    /// <param name="log">The entries that the node keeps after its snapshot.</param>
     public void JudgeTruth(LogRecovery found, List<Entry> entries, List<LogPosition> log)
     {
         IReadOnlyList<Entry>[] pieces = [entries, .. found.Pieces ?? []];
@@ -44,17 +44,17 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
         }
     }
 
-    /// <summary>A start gives up no more than the new damage makes it.</summary>
-    /// <param name="found">What the log says.</param>
-    /// <param name="entries">What it gives back.</param>
-    /// <param name="log">What the node makes of that behind its snapshot.</param>
-    /// <param name="isFirstDamage">No start has found damage before.</param>
+    /// <summary>Checks that a startup discards no more than the new corruption requires.</summary>
+    /// <param name="found">The result of opening the log.</param>
+    /// <param name="entries">The entries that the log returns.</param>
+    /// <param name="log">The entries that the node keeps after its snapshot.</param>
+    /// <param name="isFirstDamage">Whether no earlier startup has found corruption.</param>
     public void JudgeLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstDamage)
     {
         bool isWhole = found.Recovery == RecoveryReason.None;
         if (lost.Count == 0)
         {
-            // A gap may have been closed by some of the fills, or dropped.
+            // A gap may have been closed by some of the fill records, or dropped.
             bool mayGoOn = node.IsHalfFilled || (node.IsRecovering && node.Log.Count == 0 && node.RestsBefore > node.Snapshot.Index && node.Behind is not null);
             if (mayGoOn ? !log.Take(node.Log.Count).SequenceEqual(node.Log) : !log.SequenceEqual(node.Log))
                 throw Wrong($"has lost nothing, and gives back {Text(log)} for {Text(node.Log)}");
@@ -67,7 +67,7 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
         List<DiskRegion> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
         List<DiskRegion> sinceCut = behind[(behind.FindLastIndex(place => place.Role == RegionRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
 
-        // An entry of the snapshot's term follows it. That is not asked for where a replaced entry at the snapshot's index seems to contradict it.
+        // An entry of the snapshot's term is known to follow it. That is not required if a replaced entry at the snapshot's index seems to contradict it.
         bool isContradicted = places.Exists(place => place.HoldsEntry && place.Position.Index == node.Snapshot.Index && place.Position != node.Snapshot);
         LogPosition next = !isContradicted && node.Log is [var first, ..] && first.Term == node.Snapshot.Term ? first : node.Snapshot;
         if (sinceCut.Exists(place => place.Position == node.Snapshot || place.Position == next)) throw Wrong("misses what its snapshot has");

@@ -8,11 +8,11 @@ using DEngine.Tests.Shared;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// As much of a follower as its log can tell: changing leaders give it entries and snapshots, and peers fill its gaps. It knows of every entry that there has
-/// ever been which one precedes it.
+/// Models a follower as its log sees it: changing leaders send it entries and snapshots, and peers repair its gaps. It knows the predecessor of
+/// every entry that has ever existed.
 /// </summary>
-/// <param name="dice">Draws what happens.</param>
-/// <param name="payload">Of every entry.</param>
+/// <param name="dice">Chooses the events.</param>
+/// <param name="payload">The payload of every entry.</param>
 internal sealed class LoggingNode(TestDice dice, byte[] payload)
 {
     private readonly Dictionary<LogPosition, LogPosition> _before = [];
@@ -22,7 +22,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
 
     public List<string> Story { get; } = [];
 
-    /// <summary>The entries behind the snapshot.</summary>
+    /// <summary>The entries after the snapshot.</summary>
     public List<LogPosition> Log { get; set; } = [];
 
     public LogPosition Snapshot { get; set; }
@@ -31,31 +31,32 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
 
     public bool IsRecovering { get; set; }
 
-    /// <summary>Where the log ended before the damage, as long as nothing has taken the place of that.</summary>
+    /// <summary>The end of the log before the corruption, as long as nothing has replaced it.</summary>
     public LogPosition? LostEnd { get; set; }
 
     /// <summary>
-    /// The log goes on behind a gap. What precedes it does not reach the end of the leader's log, so the recovery needs fills or that leader's entries.
+    /// Whether the log continues after a gap. The part before the gap does not reach the end of the leader's log, so the recovery needs repairs from
+    /// peers or that leader's entries.
     /// </summary>
     public bool HasGap { get; set; }
 
-    /// <summary>What is behind a gap that may be filled; null: there is none.</summary>
+    /// <summary>The entries after a gap that peers may repair, or null if there is no such gap.</summary>
     public LogPosition[]? Behind { get; set; }
 
-    /// <summary>What the last start had for peers, as long as nothing has been written since.</summary>
+    /// <summary>The entries that the last startup kept for peers, as long as nothing has been written since.</summary>
     public List<LogPosition> ForPeers { get; set; } = [];
 
-    /// <summary>The process has ended between the parts of a fill, so the log may have any of them.</summary>
+    /// <summary>Whether the process has ended between the parts of a repair, so that the log may have any of them.</summary>
     public bool IsHalfFilled { get; set; }
 
-    /// <summary>Entries before this index have been given up for a snapshot.</summary>
+    /// <summary>The index before which entries have been dropped for a snapshot.</summary>
     public long RestsBefore { get; set; } = 1;
 
     public LogPosition Last => Log.Count > 0 ? Log[^1] : Snapshot;
 
     public bool Follows(LogPosition entry, LogPosition before) => _before.TryGetValue(entry, out LogPosition known) && known == before;
 
-    /// <summary>The one log that ends so, behind the snapshot.</summary>
+    /// <summary>Returns the entries after the snapshot of the only log that ends with the given entry.</summary>
     public List<LogPosition> LogUpTo(LogPosition last)
     {
         List<LogPosition> log = [];
@@ -63,7 +64,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         return log;
     }
 
-    /// <returns>What is to be written next; null: nothing.</returns>
+    /// <returns>The next batch to write, or null if there is none.</returns>
     public PersistBatch? Step()
     {
         if (Behind is not null && dice.Chance(0.5)) return Fill(Behind);
@@ -149,7 +150,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         Story.Add($"snapshot {last}");
     }
 
-    /// <summary>From where the log differs from the one that was lost; one entry at least.</summary>
+    /// <summary>Repairs at least one entry, starting where the log differs from the one that was lost.</summary>
     private PersistBatch? Fill(LogPosition[] behind)
     {
         List<LogPosition> whole = LogUpTo(behind[^1]);

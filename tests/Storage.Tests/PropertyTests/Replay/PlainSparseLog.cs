@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// What is known of a damaged log, kept in the plainest way: a table by index, in which each record takes effect at once. Two entries are joined if they are of
-/// one term, or if the second was written while the first was known to be in the log.
+/// A simple model of what is known of a corrupted log: a table by index, in which each record takes effect immediately. Two entries are joined
+/// if they have the same term, or if the second was written while the first was known to be in the log.
 /// </summary>
 internal sealed class PlainSparseLog
 {
@@ -12,11 +12,11 @@ internal sealed class PlainSparseLog
     private readonly List<LogPosition[]> _aside = [];
     private List<LogPosition[]> _emptiedOf = [];
 
-    /// <summary>Indexes at which the table is known to have what the writer had.</summary>
+    /// <summary>The range of indexes at which the table is known to match the writer's log.</summary>
     private (long From, long Through) _current = (1, 0);
     private bool _isFillOpen;
 
-    /// <summary>The writer knew of all damage, so all of the table is what it had.</summary>
+    /// <summary>Whether the writer knew of all corruption, so that the entire table matches its log.</summary>
     public bool IsSeen { get; set; } = true;
 
     public bool IsEndKnown { get; private set; } = true;
@@ -52,7 +52,7 @@ internal sealed class PlainSparseLog
 
     public void Doubt() => (_current, IsEndKnown) = ((long.MaxValue, 0), false);
 
-    /// <summary>A writer that goes on behind its fills has joined them with what it had there.</summary>
+    /// <summary>A writer that continues after its fill records has joined them with the entries that it had there.</summary>
     public void EndFill()
     {
         long next = _table.Keys.FirstOrDefault(index => index > _current.Through);
@@ -96,7 +96,9 @@ internal sealed class PlainSparseLog
 
     public List<LogPosition[]> PiecesBehind(long first) => [.. _aside, .. BehindSound(first)];
 
-    /// <summary>The log does not reach the snapshot's end by itself, has something from there on, and nothing of that may be of another history.</summary>
+    /// <summary>
+    /// Returns whether the log does not reach the snapshot's end by itself, has entries from there onward, and none of those may be from another history.
+    /// </summary>
     public bool GoesOnFrom(LogPosition snapshot, long first)
     {
         if (snapshot.Index == 0 || LastIndex < snapshot.Index || Sound(first).Any(entry => entry.Index >= snapshot.Index)) return false;

@@ -8,12 +8,12 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Holds all that a replay says against what is expected of it.</summary>
+/// <summary>Compares every result of a replay with the expected one.</summary>
 internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
 {
-    /// <summary>Runs the replay.</summary>
-    /// <param name="sequences">The segments that are there.</param>
-    /// <param name="start">Reads them as a start does: again without the dropped ones, if those are in the way.</param>
+    /// <summary>Runs the replay, and checks its results.</summary>
+    /// <param name="sequences">The segments that exist.</param>
+    /// <param name="start">Reads the segments as a startup does, which retries without the dropped ones if they interfere.</param>
     public void Judge(List<long> sequences, Func<LogReplay> start)
     {
         string? refusal = null;
@@ -26,7 +26,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             refusal = error.Message;
         }
 
-        // Damage in a dropped segment may be the cut of its entries, or hide which of them follow each other.
+        // Corruption in a dropped segment may hide a truncation of its entries, or which of them follow each other.
         bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
         if (isReadAgain) JudgeStart(start);
         if (isReadAgain && refusal is not null) return;
@@ -42,7 +42,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         JudgeSegments();
         if (!replay.IsDamaged && !isNoteMissing && !expected.IsBehindDamage && !isReadAgain) JudgeEntries(replay);
 
-        // Only a note says that a damaged log rests on a snapshot, and where it begins does not.
+        // Only a control record shows that a corrupted log depends on a snapshot. The index of its first entry does not.
         long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
         if (replay.IsDamaged && replay.DroppedBefore > noted) Same(replay.DroppedBefore, noted);
     }
@@ -83,14 +83,14 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             if (!report.StartsWith(place, StringComparison.Ordinal) || !report.Contains(words, StringComparison.Ordinal)) Same(report, $"{place} {words}");
         }
 
-        // A mark that names an end beyond the present one is written again: what follows would count as older than the mark.
+        // A mark that records an end beyond the current one is written again, because later records would otherwise count as older than the mark.
         IEnumerable<LostRegion> stale = expected.Believed
             .Where(part => part.Kind == RecordKind.Lost && part.Index > expected.End && part.Sequence >= expected.FirstNeeded)
             .Select(part => new LostRegion(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
         All(replay.Lost, expected.Lost.Concat(stale));
         All(replay.Repairs.OrderBy(repair => (repair.Sequence << 32) + repair.Offset), expected.Repairs);
 
-        // So is a guessed header.
+        // The same applies to a guessed header.
         IEnumerable<(long, uint)> staleGuesses = expected.OldGuesses
             .Where(part => part.GuessedAt > expected.End && part.Sequence >= expected.FirstNeeded)
             .Select(part => (part.Sequence, part.Previous));
@@ -104,7 +104,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
     }
 
-    /// <summary>An entry keeps its segment until a later segment cuts or replaces it.</summary>
+    /// <summary>An entry keeps its segment needed until a later segment truncates or replaces the entry.</summary>
     private void JudgeSegments()
     {
         All(replay.Segments.Select(segment => (segment.Sequence, segment.End)), expected.Ends);
@@ -135,7 +135,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
     }
 
-    /// <summary>A log that is not damaged is what its writer had.</summary>
+    /// <summary>Checks that a log without corruption has the same entries as its writer.</summary>
     private void JudgeEntries(LogReplay found)
     {
         WriterState state = expected.State;
@@ -143,7 +143,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
             throw new XunitException($"a replay gives back {string.Join(", ", found.Entries.ToArray())}, and not {string.Join(", ", state.Entries)}");
         Same(found.Extent, new LogExtent(state.Next - state.Entries.Length, state.Next - 1));
 
-        // A log that begins anew without a snapshot rests on none, and need not say so before its first entry.
+        // A log that restarts without a snapshot depends on none, and need not report that before its first entry.
         bool beginsAnew = expected.Believed is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
         if (!beginsAnew) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
         if (found.Life.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);

@@ -7,7 +7,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Replays drawn segments after drawn damage: flipped bits, garbage, sectors that were not written, and files that are short or gone.</summary>
+/// <summary>Replays generated segments after random corruption: flipped bits, garbage, unwritten sectors, and truncated or missing files.</summary>
 internal static class SegmentProperty
 {
     private const int Logs = 24;
@@ -44,7 +44,7 @@ internal static class SegmentProperty
         return replay;
     }
 
-    /// <returns>The longest record that is to be repaired: often that of a damaged one, or just less.</returns>
+    /// <returns>The size limit for repairs, which is sometimes the size of a corrupted record, or just less.</returns>
     private static int Damage(List<LogPart> parts, TestDice dice)
     {
         int at = dice.Below(parts.Count);

@@ -6,7 +6,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Gives a <see cref="SparseLog"/> short drawn sequences of records and losses, and compares it with <see cref="PlainSparseLog"/>.</summary>
+/// <summary>Feeds a <see cref="SparseLog"/> short random sequences of records and losses, and compares it with <see cref="PlainSparseLog"/>.</summary>
 internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
 {
     private const int Sequences = 48;
@@ -22,7 +22,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
         for (int i = 0; i < Sequences; i++) new SparseLogProperty(dice, new SparseLog()).Run();
     }
 
-    /// <summary>A question may change how the log keeps its entries, so few are asked on the way, and those at the end in any order.</summary>
+    /// <summary>A query may change how the log stores its entries, so few run during a sequence, and the final ones run in varying order.</summary>
     public void Run()
     {
         for (int steps = dice.Between(3, 16); steps > 0; steps--)

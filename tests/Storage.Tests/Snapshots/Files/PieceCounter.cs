@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>Takes any pieces of a snapshot. Its digest is half their number, so it has none before the second.</summary>
+/// <summary>Accepts any snapshot pieces. Its digest is half their number, so it has no digest before the second piece.</summary>
 internal sealed class PieceCounter : IStateMachine
 {
     public int Pieces { get; private set; }

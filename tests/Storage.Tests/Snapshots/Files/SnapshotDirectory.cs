@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>Snapshots on a disk that is watched. Each has a header of 36 bytes, chunks of 100, and an end of 20.</summary>
+/// <summary>Stores snapshots on a disk that records its operations. Each has a header of 36 bytes, chunks of 100, and an end marker of 20.</summary>
 public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 {
     protected const int Portion = 1000;
@@ -99,7 +99,7 @@ public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 
     protected void LeaveFree(long bytes) => Disk.CapacityBytes = Disk.UsedBytes + bytes;
 
-    /// <summary>What an action changes on the disk, in order.</summary>
+    /// <summary>Returns the disk changes that an action makes, in order.</summary>
     protected string Changes(Action action)
     {
         _changes.Clear();

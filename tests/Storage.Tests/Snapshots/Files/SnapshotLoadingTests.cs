@@ -8,7 +8,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>What is believed of a snapshot's file, and what is put right (D5).</summary>
+/// <summary>Tests what is accepted in a snapshot file, and what is repaired (D5).</summary>
 public sealed class SnapshotLoadingTests : SnapshotDirectory
 {
     [Fact]
@@ -177,7 +177,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         return verifier.Damage;
     }
 
-    /// <summary>Asks more often than there are chunks.</summary>
+    /// <summary>Stores the bytes and reads them, with more attempts than there are chunks.</summary>
     private SnapshotReader ReadAll(byte[] bytes, bool mayRepair = false)
     {
         Put(Name(10), bytes);

@@ -6,7 +6,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>The steps of a pass of the scrub, and what becomes of a damaged snapshot (Y4).</summary>
+/// <summary>Tests the steps of a scrub pass, and what happens to a corrupted snapshot (Y4).</summary>
 public sealed class SnapshotPassTests : SnapshotDirectory
 {
     [Theory]

@@ -95,7 +95,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
         Assert.Equal(100, Files.BeginReceive(shorter));
     }
 
-    /// <summary>Its pages read well and count as clean, and are not on the device (K5).</summary>
+    /// <summary>After a failed sync, the pages are readable and marked clean, but are not on the device (K5).</summary>
     [Fact]
     public void What_a_failed_sync_has_left_is_written_again()
     {

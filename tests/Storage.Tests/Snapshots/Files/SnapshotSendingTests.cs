@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>How much of a snapshot is checked for a read, and when again (Y4).</summary>
+/// <summary>Tests how much of a snapshot is verified for a read, and when it is verified again (Y4).</summary>
 public sealed class SnapshotSendingTests : SnapshotDirectory
 {
     private readonly SnapshotId _older;

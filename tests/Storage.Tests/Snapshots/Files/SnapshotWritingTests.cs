@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>How snapshots come into the directory and leave it (K5, D7).</summary>
+/// <summary>Tests how snapshots are added to the directory and removed from it (K5, D7).</summary>
 public sealed class SnapshotWritingTests : SnapshotDirectory
 {
     [Fact]
@@ -75,7 +75,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
         Assert.Equal(isWritten ? null : typeof(DiskFullException), Record.Exception(() => Files.Write(SnapshotSection.State, new byte[88]))?.GetType());
     }
 
-    /// <summary>What was written may be gone for good, so it must not be tried again.</summary>
+    /// <summary>The written data may be permanently lost, so the sync must not be retried.</summary>
     [Theory]
     [InlineData(DiskOperationKind.Sync)]
     [InlineData(DiskOperationKind.SyncDirectory)]
