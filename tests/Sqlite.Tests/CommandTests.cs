@@ -35,7 +35,7 @@ public sealed partial class CommandTests
     [InlineData("INSERT INTO external (external, rowid, body) VALUES ('delete', 7, 'never indexed')", 267)]
     [InlineData("DELETE FROM boxes WHERE id = (SELECT id FROM boxes WHERE low <= 5)", 518)]
     [InlineData("SELECT * FROM missing", 1)]
-    public void An_SQL_error_rolls_back_its_whole_command_and_no_other(string sql, int code)
+    public void An_SQL_error_rolls_back_all_of_its_command_and_no_other_command(string sql, int code)
     {
         using var replica = new Replica(Schema);
         replica.Run("INSERT INTO kept VALUES (1)");
@@ -92,7 +92,7 @@ public sealed partial class CommandTests
     }
 
     [Fact]
-    public void A_handler_that_throws_or_swallows_an_SQL_error_or_replies_too_much_changes_nothing()
+    public void A_handler_that_throws_swallows_an_SQL_error_or_returns_an_oversized_reply_changes_nothing()
     {
         using var replica = new Replica(new Handlers());
         Assert.Equal("FormatException", Assert.Throws<ApplyFailedException>(() => replica.Send(new Misbehave("throw"))).ExceptionType);

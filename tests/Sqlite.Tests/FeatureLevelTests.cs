@@ -32,7 +32,7 @@ public sealed class FeatureLevelTests
     [Theory]
     [InlineData("DELETE FROM notes WHERE text = ?1", true, 1)]
     [InlineData("DELETE FROM notes WHERE text IN (?1, ?2)", false, 2)]
-    public void An_extra_argument_and_an_array_that_the_SQL_uses_up_are_accepted(string sql, bool isArrayOfObjects, int deleted)
+    public void An_extra_argument_and_an_array_whose_elements_the_SQL_all_uses_are_accepted(string sql, bool isArrayOfObjects, int deleted)
     {
         using var replica = new Replica(new Arrays());
         Assert.Equal(deleted, replica.Send(new WithArray(sql, ["a", "b"], isArrayOfObjects)));

@@ -38,7 +38,7 @@ public sealed class GoldenDatabaseTests
 
     [Theory]
     [MemberData(nameof(Directories))]
-    public async Task An_archive_is_sound(string name)
+    public async Task An_archive_passes_verification(string name)
     {
         await using var node = new GoldenNode();
         using var archive = new BackupArchive(node.PathOf($"{name}-archive"), Workload.Services());

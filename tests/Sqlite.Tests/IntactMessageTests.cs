@@ -43,7 +43,7 @@ public sealed partial class IntactMessageTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Below_level_0_8_a_command_is_applied_whatever_its_reply_loses(string name)
+    public void Below_level_0_8_a_command_is_applied_even_if_its_reply_loses_data(string name)
     {
         AwkwardValue row = AwkwardTypes.All[name];
         using var replica = new Replica(row.CreateDatabase()) { Level = FeatureLevel.Fifth };

@@ -9,7 +9,7 @@ public sealed class MigrationTests
         """;
 
     [Fact]
-    public void The_error_names_the_one_of_several_migrations_that_has_failed()
+    public void The_error_names_which_of_several_migrations_failed()
     {
         using var replica = new Replica("CREATE TABLE t (a)", "DROP TABLE missing", "CREATE TABLE u (a)") { Version = 3 };
         Assert.StartsWith("In migration 2: ", replica.Reject("SELECT 1").InnerException!.Message, StringComparison.Ordinal);
@@ -33,7 +33,7 @@ public sealed class MigrationTests
     [InlineData("ALTER TABLE parent ADD COLUMN owner AS (body ->> 'owner')")]
     [InlineData("CREATE VIRTUAL TABLE search USING fts5(a); INSERT INTO search VALUES ('a'); not sql")]
     [InlineData("CREATE VIRTUAL TABLE search USING fts5(body, content = parent, content_rowid = id)")]
-    public void A_failed_migration_leaves_the_database_as_it_was(string sql)
+    public void A_failed_migration_leaves_the_database_unchanged(string sql)
     {
         using var replica = new Replica(Schema, $"CREATE TABLE added (a); {sql}");
         replica.Run("SELECT 1");

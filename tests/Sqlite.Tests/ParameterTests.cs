@@ -41,7 +41,7 @@ public sealed class ParameterTests : IDisposable
     }
 
     [Fact]
-    public void A_list_follows_IN()
+    public void A_list_parameter_is_expanded_after_IN()
     {
         const string Sql = "SELECT id FROM t WHERE id > @low AND id IN @ids AND id < @high; SELECT count(*) FROM t WHERE id NOT IN@ids";
         (object? Ids, string Expected)[] cases =

@@ -53,7 +53,7 @@ public sealed class QueryReuseTests : IAsyncLifetime
     [InlineData("collation")]
     [InlineData("authorizer")]
     [InlineData("progress handler")]
-    public async Task The_next_query_has_the_original_of_whatever_a_query_has_replaced(string replaced)
+    public async Task A_function_collation_or_callback_that_a_query_replaces_is_restored_for_the_next_query(string replaced)
     {
         await Database.QueryAsync(db =>
         {
@@ -73,7 +73,7 @@ public sealed class QueryReuseTests : IAsyncLifetime
     [InlineData("closing reader")]
     [InlineData("statement")]
     [InlineData("blob")]
-    public async Task What_a_query_leaves_open_does_not_give_the_next_one_an_old_state(string left)
+    public async Task A_reader_statement_or_blob_that_a_query_leaves_open_does_not_make_the_next_query_stale(string left)
     {
         using IDisposable leaked = await Database.QueryAsync(db => Open(db, left));
         await Database.SendAsync(new Sql("INSERT INTO t VALUES ('z')"));

@@ -69,7 +69,7 @@ public sealed class QueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_asynchronous_query_keeps_its_connection_until_it_ends_or_is_rejected()
+    public async Task An_asynchronous_query_keeps_its_connection_until_it_ends_and_one_that_returns_a_ValueTask_is_rejected()
     {
         await Assert.ThrowsAsync<FormatException>(async () => await Database.QueryAsync(async db =>
         {

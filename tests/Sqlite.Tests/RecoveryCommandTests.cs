@@ -34,7 +34,7 @@ public sealed class RecoveryCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_mistake_is_explained_and_changes_nothing()
+    public async Task Incorrect_use_of_the_recovery_command_is_explained_and_changes_nothing()
     {
         AssertRecovery(2, "nothing to recover", "--yes");
         await RunNodeAsync("INSERT INTO notes VALUES ('tea') RETURNING text", whileRunning: () => AssertRecovery(2, _root, "--yes"));

@@ -43,7 +43,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void An_open_connection_for_queries_notices_each_ANALYZE()
+    public void An_open_query_connection_uses_the_statistics_of_each_ANALYZE()
     {
         using var replica = new Replica(Schema);
         replica.Run("ANALYZE boxes_node");

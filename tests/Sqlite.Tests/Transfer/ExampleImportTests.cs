@@ -15,7 +15,7 @@ public sealed class ExampleImportTests : IDisposable
     }
 
     [SmallDiskFact]
-    public async Task An_import_that_fills_the_disk_says_how_much_space_it_needs()
+    public async Task An_import_that_fills_the_disk_reports_that_the_disk_is_full()
     {
         string source = _folder.Create("""
             CREATE TABLE products (sku, stock);

@@ -69,7 +69,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task A_canceled_export_leaves_nothing_and_releases_the_database()
+    public async Task A_canceled_export_leaves_no_files_and_releases_the_database()
     {
         await using EmbeddedTestCluster cluster = await _folder.StartAsync();
         await At(cluster).SendAsync(new Sql("UPDATE accounts SET note = zeroblob(16000000)"));

@@ -45,7 +45,7 @@ public sealed class ImportTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_database_goes_through_a_cluster_with_a_restart_commands_and_a_migration_and_comes_out_with_the_same_rows()
+    public async Task An_imported_database_is_exported_with_the_expected_rows_after_commands_a_restart_and_a_migration()
     {
         const string Migration = "ALTER TABLE staff ADD COLUMN phone TEXT DEFAULT 'none'; CREATE INDEX by_phone ON staff (phone)";
         string[] commands =
@@ -122,7 +122,7 @@ public sealed class ImportTests : IDisposable
     [InlineData("WAL", "-wal")]
     [InlineData("WAL", "-wal", "-shm")]
     [InlineData("DELETE", "-journal")]
-    public async Task The_files_of_a_crashed_program_are_imported_with_their_committed_rows_and_stay_unchanged(string mode, params string[] suffixes)
+    public async Task The_files_of_a_crashed_application_are_imported_with_their_committed_rows_and_stay_unchanged(string mode, params string[] suffixes)
     {
         using (SqliteConnection crashing = Open(_folder.PathOf("live.db")))
         {
