@@ -41,7 +41,7 @@ public sealed class HistorySideBySideTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Random_commands_give_the_same_replies_answers_digests_and_snapshots_also_after_a_restore(ulong seed)
+    public void Random_commands_give_the_same_replies_query_results_digests_and_snapshots_even_after_a_restore(ulong seed)
     {
         _random = new DeterministicRandom(seed);
         using var restored = new FasterKeyValueStore(Path.Combine(_directory.Path, "restored"), StoreFixture.Tiny);
@@ -65,7 +65,7 @@ public sealed class HistorySideBySideTests : IDisposable
     }
 
     [Fact]
-    public void Old_values_stay_readable_until_a_compaction_frees_their_room()
+    public void Old_values_stay_readable_until_a_compaction_frees_their_space()
     {
         long[] revisions = [.. Enumerable.Range(0, 500).Select(i => Put(ValueOf(i)))];
         for (int i = 0; i < revisions.Length; i += 7)

@@ -22,7 +22,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Files_are_written_anew_when_most_of_what_they_hold_is_not_needed_any_more()
+    public void Files_are_compacted_when_most_of_their_content_is_obsolete()
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
@@ -73,7 +73,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     [Theory]
     [InlineData(270_000)]
     [InlineData(1 << 20)]
-    public void Large_values_take_little_more_than_their_bytes(int bytes)
+    public void Large_values_have_little_storage_overhead(int bytes)
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path);
@@ -101,7 +101,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_file_that_cannot_be_written_is_told_also_within_a_value_larger_than_memory()
+    public async Task A_file_that_cannot_be_written_is_reported_even_while_writing_a_value_larger_than_memory()
     {
         using var directory = new TemporaryDirectory();
         var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
@@ -132,7 +132,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_damaged_file_of_values_is_told_and_never_served()
+    public void A_corrupted_value_file_is_detected_and_its_values_are_never_returned()
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
@@ -161,7 +161,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Readers_on_many_threads_see_whole_states_while_the_loop_writes()
+    public async Task Readers_on_many_threads_see_consistent_states_while_the_loop_writes()
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);
@@ -204,7 +204,7 @@ public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
     [InlineData(2999, 2)]
     [InlineData(3003, 3)]
     [InlineData(long.MaxValue, 5)]
-    public void A_page_ends_at_its_bytes_but_not_before_its_first_record(long bytesMax, int expected)
+    public void A_scan_page_ends_at_its_byte_limit_but_has_at_least_one_record(long bytesMax, int expected)
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny);

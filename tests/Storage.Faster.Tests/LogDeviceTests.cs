@@ -11,7 +11,7 @@ namespace DEngine.Storage.Faster.Tests;
 public sealed class LogDeviceTests
 {
     [Fact]
-    public void After_a_device_error_at_any_operation_the_log_refuses_further_use_and_what_was_synced_is_found()
+    public void After_a_device_error_at_any_operation_the_log_rejects_further_use_and_synced_data_is_recovered()
     {
         var script = new LogScript(seed: 7, entries: 120);
         var recorder = new OperationRecorder();
@@ -40,7 +40,7 @@ public sealed class LogDeviceTests
     }
 
     [Fact]
-    public void A_full_disk_refuses_a_batch_before_anything_of_it_is_written_and_goes_on_when_there_is_room()
+    public void A_full_disk_rejects_a_batch_before_writing_any_of_it_and_accepts_writes_after_space_is_freed()
     {
         var disk = new SimulatedDisk { CapacityBytes = 60_000 };
         using (FasterLogStorage log = FasterLogHarness.Open(disk))
@@ -69,7 +69,7 @@ public sealed class LogDeviceTests
     [Theory]
     [InlineData(270_000)]
     [InlineData(1 << 20)]
-    public void Large_entries_take_little_more_than_their_bytes(int bytes)
+    public void Large_entries_have_little_storage_overhead(int bytes)
     {
         var disk = new SimulatedDisk { CapacityBytes = 100 << 20 };
         using FasterLogStorage log = FasterLogHarness.Open(disk, new FasterLogOptions());
@@ -80,7 +80,7 @@ public sealed class LogDeviceTests
     }
 
     [Fact]
-    public void A_batch_is_refused_if_it_would_fit_only_without_the_empty_ends_of_pages()
+    public void A_batch_is_rejected_if_it_would_fit_only_without_page_padding()
     {
         var disk = new SimulatedDisk { CapacityBytes = 1_000_000 };
         using FasterLogStorage log = FasterLogHarness.Open(disk);
@@ -88,7 +88,7 @@ public sealed class LogDeviceTests
     }
 
     [Fact]
-    public void Room_is_given_back_by_whole_files()
+    public void Dropping_a_log_prefix_frees_space_by_deleting_files()
     {
         var disk = new SimulatedDisk();
         using FasterLogStorage log = FasterLogHarness.Open(disk);

@@ -19,7 +19,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     [Theory]
     [InlineData(2, RecoveryReason.Superseded)]
     [InlineData(1, RecoveryReason.None)]
-    public void A_log_that_does_not_know_of_the_newest_life_is_an_older_image(uint known, RecoveryReason expected)
+    public void A_log_that_lacks_the_newest_incarnation_is_reported_as_a_stale_copy(uint known, RecoveryReason expected)
     {
         using var disk = new SimulatedDisk();
         FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Life = 1 }).Dispose();
@@ -30,7 +30,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_older_image_stays_one_wherever_its_opening_ends()
+    public void A_stale_copy_is_still_detected_after_a_crash_at_any_point_while_opening_it()
     {
         using var image = new SimulatedDisk();
         FasterLogHarness.Open(image, FasterLogHarness.Tiny with { Life = 1 }).Dispose();
@@ -56,7 +56,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_flipped_bit_anywhere_is_told_or_does_not_matter()
+    public void A_flipped_bit_anywhere_is_detected_or_harmless()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         int told = 0, harmless = 0;
@@ -78,7 +78,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Zeroed_pages_of_what_was_durable_are_told_or_do_not_matter()
+    public void Zeroed_pages_of_durable_data_are_detected_or_harmless()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         int told = 0;
@@ -96,7 +96,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_file_that_is_cut_or_gone_is_told()
+    public void A_missing_file_is_detected_and_a_truncated_file_is_detected_or_harmless()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         foreach (string file in disk.List())
@@ -116,7 +116,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
 
     /// <summary>As with the write-ahead log (D10), a directory that lacks some of its files is never accepted as complete.</summary>
     [Fact]
-    public void Any_files_that_are_gone_together_are_told_unless_all_are()
+    public void Any_set_of_missing_files_is_detected_unless_all_files_are_missing()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         string[] files = [.. disk.List()];
@@ -137,7 +137,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nothing_is_changed_on_a_disk_whose_log_is_refused()
+    public void A_log_that_is_rejected_as_corrupted_is_not_changed_on_disk()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out _);
         string segment = disk.List().Last(name => name != CommitFileName);
@@ -152,7 +152,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_was_synced_is_found_when_the_unsynced_pages_of_a_real_directory_are_lost(bool isCut)
+    public void Synced_entries_are_recovered_when_the_unsynced_pages_of_a_real_directory_are_lost(bool isCut)
     {
         using var directory = new TemporaryDirectory();
         using var copy = new TemporaryDirectory();
@@ -180,7 +180,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_directory_with_a_write_ahead_log_is_refused()
+    public void A_directory_with_a_write_ahead_log_is_rejected()
     {
         var disk = new SimulatedDisk();
         using (var wal = new WriteAheadLog(disk)) wal.Open(_ => { });

@@ -25,7 +25,7 @@ public sealed class LogLivesTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Every_start_finds_what_was_synced_or_found_before_and_a_prefix_of_the_rest(ulong seed)
+    public void Every_startup_recovers_all_data_that_was_synced_or_recovered_before_and_a_prefix_of_the_rest(ulong seed)
     {
         var random = new DeterministicRandom(seed);
         var disk = new SimulatedDisk();

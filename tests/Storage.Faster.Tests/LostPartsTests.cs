@@ -33,7 +33,7 @@ public sealed class LostPartsTests
     [InlineData(false, 41)]
     [InlineData(true, 51)]
     [InlineData(true, 41)]
-    public void A_node_whose_log_rests_on_a_snapshot_that_is_gone_has_lost_entries_at_every_start(bool isFaster, long neededFrom)
+    public void A_node_whose_log_depends_on_a_missing_snapshot_reports_lost_entries_at_every_startup(bool isFaster, long neededFrom)
     {
         using var disk = new SimulatedDisk();
         using (ILogStorage log = Make())
@@ -76,7 +76,7 @@ public sealed class LostPartsTests
     [Theory]
     [InlineData(CommitFileName)]
     [InlineData("faster-log.commit.again")]
-    public void A_log_of_another_directory_is_refused_and_left_as_it_is(string name)
+    public void A_log_of_another_directory_is_rejected_and_left_unchanged(string name)
     {
         using var disk = new SimulatedDisk();
         using (FasterLogStorage log = FasterLogHarness.Open(disk, Of(One)))
@@ -104,7 +104,7 @@ public sealed class LostPartsTests
 
     /// <summary>The previous commit is still valid, but falling back to it would forget a vote that was stored with the newest one.</summary>
     [Fact]
-    public void A_commit_of_which_no_copy_can_be_read_is_damage_and_one_copy_is_put_right()
+    public void A_commit_with_no_readable_copy_is_corruption_and_a_single_corrupted_copy_is_repaired()
     {
         using SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         for (int places = 1; places < 16; places++)
@@ -152,7 +152,7 @@ public sealed class LostPartsTests
     }
 
     [Fact]
-    public void After_a_crash_at_any_operation_of_the_first_starts_the_log_is_still_the_directory_s_own()
+    public void After_a_crash_at_any_operation_of_the_first_startups_the_log_still_belongs_to_its_directory()
     {
         CrashReport starts = CrashAtEveryOperation.Run(() => new FirstStarts(), new CrashOptions { Shuffles = TestSize.Of(1, new CrashOptions().Shuffles) });
         Assert.True(starts.Recoveries > 60, $"{starts}");

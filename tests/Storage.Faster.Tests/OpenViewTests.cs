@@ -8,7 +8,7 @@ namespace DEngine.Storage.Faster.Tests;
 public sealed class OpenViewTests
 {
     [Fact]
-    public void Each_open_view_reads_what_the_model_had() => Seeds.Check(2, random =>
+    public void Each_open_view_reads_the_state_that_the_model_had_when_it_was_opened() => Seeds.Check(2, random =>
     {
         using var directory = new TemporaryDirectory();
         using var store = new FasterKeyValueStore(directory.Path, StoreFixture.Tiny with { SegmentBytes = 256 << 10 });

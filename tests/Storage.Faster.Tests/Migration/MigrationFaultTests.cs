@@ -25,7 +25,7 @@ public sealed class MigrationFaultTests
     [Theory]
     [InlineData("wal")]
     [InlineData("faster")]
-    public void A_full_disk_is_refused_and_the_migration_succeeds_when_there_is_room(string log)
+    public void A_migration_on_a_full_disk_changes_nothing_and_succeeds_when_there_is_free_space(string log)
     {
         var golden = new GoldenDirectory(log, "cluster");
         SimulatedDisk disk = golden.Load();
@@ -46,7 +46,7 @@ public sealed class MigrationFaultTests
     [Theory]
     [InlineData("wal")]
     [InlineData("faster")]
-    public void A_flipped_bit_anywhere_is_refused_without_a_change_or_loses_nothing(string log)
+    public void A_flipped_bit_anywhere_either_fails_the_migration_without_changes_or_loses_no_data(string log)
     {
         var golden = new GoldenDirectory(log, "single");
         var withSnapshot = new GoldenDirectory(log, "cluster");
@@ -82,7 +82,7 @@ public sealed class MigrationFaultTests
     [InlineData("faster", "faster-log")]
     [InlineData("faster", "faster-log.0")]
     [InlineData("faster", "faster-log.commit")]
-    public void A_directory_that_lacks_a_part_is_refused(string log, string missing)
+    public void A_directory_with_missing_files_is_not_migrated(string log, string missing)
     {
         SimulatedDisk disk = new GoldenDirectory(log, "cluster").Load();
         foreach (string name in disk.Shown().Where(name => name.StartsWith(missing, StringComparison.Ordinal))) disk.Delete(name);
