@@ -41,7 +41,7 @@ public sealed class GoldenDataTests
     }
 
     [Fact]
-    public void At_the_first_level_this_version_writes_what_was_published()
+    public void At_the_first_feature_level_this_version_writes_the_published_bytes()
     {
         SimulatedDisk disk = Written();
         string directory = Path.Combine(Data, FeatureLevel.First.ToString());

@@ -9,7 +9,7 @@ public sealed class MemoryLogTests : IDisposable
     private readonly MemoryLog _log = new();
 
     [Fact]
-    public void It_is_new_until_something_is_written()
+    public void A_memory_log_is_new_until_something_is_written()
     {
         _log.Write(new PersistBatch { Committed = 3 });
         Assert.True(_log.Open(_ => { }).IsNew);
@@ -23,7 +23,7 @@ public sealed class MemoryLogTests : IDisposable
     [InlineData(2, "2 3")]
     [InlineData(4, "")]
     [InlineData(9, "")]
-    public void A_drop_takes_the_entries_before_it_and_is_not_taken_back_by_a_lower_one(long before, string left)
+    public void A_drop_removes_the_entries_before_its_index_and_is_not_undone_by_a_lower_one(long before, string left)
     {
         Write(null, 1, 2, 3);
         _log.Write(new PersistBatch { DropBefore = before });
@@ -32,7 +32,7 @@ public sealed class MemoryLogTests : IDisposable
     }
 
     [Fact]
-    public void An_empty_log_goes_on_behind_a_drop()
+    public void An_empty_log_continues_after_a_drop()
     {
         _log.DropBefore(5);
         Write(null, 5);
@@ -40,7 +40,7 @@ public sealed class MemoryLogTests : IDisposable
     }
 
     [Fact]
-    public void Entries_that_are_given_again_no_longer_rest_on_a_snapshot()
+    public void Entries_that_are_written_again_no_longer_count_as_dropped()
     {
         Write(null, 1, 2, 3, 4);
         _log.DropBefore(4);
@@ -51,7 +51,7 @@ public sealed class MemoryLogTests : IDisposable
     }
 
     [Fact]
-    public void A_log_that_begins_anew_rests_on_the_snapshot_before_it()
+    public void A_log_that_restarts_after_a_snapshot_reports_the_earlier_entries_as_dropped()
     {
         Write(null, 1, 2);
         _log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = 6 });

@@ -21,7 +21,7 @@ public sealed class StateMachineConformanceTests
     }
 
     [Fact]
-    public void A_state_machine_that_breaks_a_promise_is_told_which()
+    public void The_suite_names_the_guarantees_that_a_state_machine_violates()
     {
         string message = Assert.Throws<ConformanceException>(() => StateMachineConformance.RunAll(() => new ForgetfulFixture())).Message;
         Assert.Contains("A capture does not change while commands go on between its pieces", message, StringComparison.Ordinal);

@@ -24,7 +24,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_directory_with_a_file_of_a_node_is_refused_and_left_as_it_is()
+    public void A_restore_into_a_directory_with_a_node_file_is_rejected_and_changes_nothing()
     {
         Put("hard-state", [1]);
         byte[] bytes = Encode(10, 3, out SnapshotId id);
@@ -36,7 +36,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     [InlineData(355, 0)]
     [InlineData(357, 0)]
     [InlineData(356, 1)]
-    public void A_backup_that_has_changed_since_its_first_reading_leaves_nothing(int length, byte flipped)
+    public void A_backup_that_has_changed_since_it_was_first_read_is_rejected_and_leaves_no_files(int length, byte flipped)
     {
         byte[] bytes = Encode(10, 3, out SnapshotId id);
         Array.Resize(ref bytes, length);
@@ -47,7 +47,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     [Theory]
     [InlineData(SnapshotSection.Omitted, BackupRestore.WitnessMessage)]
     [InlineData((SnapshotSection)77, "The snapshot contains a section of kind 77")]
-    public void A_sound_backup_of_no_use_is_refused_with_its_reason_and_leaves_nothing(SnapshotSection section, string words) =>
+    public void An_intact_but_unusable_backup_is_rejected_with_the_reason_and_leaves_no_files(SnapshotSection section, string words) =>
         AssertRefused(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
 
     private void AssertRefused(byte[] bytes, SnapshotId id, string words)

@@ -44,7 +44,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     [InlineData(RecoveryReason.None, "^$")]
     [InlineData(RecoveryReason.UnsyncedLost, "^The node ran with MemFirst")]
     [InlineData(RecoveryReason.Damaged, "^The node had found that it lacks entries")]
-    public void Another_kind_of_log_needs_no_hard_state_file_and_says_itself_what_may_be_missing(RecoveryReason reason, string pattern)
+    public void Another_log_storage_needs_no_hard_state_file_and_reports_its_own_possible_losses(RecoveryReason reason, string pattern)
     {
         PersistBatch batch = LogHarness.Batch(SnapshotHarness.Put(1, 1));
         batch.Recovery = reason;
@@ -52,7 +52,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_backup_has_the_feature_level_of_the_members_and_not_the_members()
+    public void A_backup_has_the_feature_level_of_the_membership_but_not_the_members()
     {
         var members = new Membership([new Member(new NodeId(1), MembershipRole.Voter)], level: FeatureLevel.First);
         BackUp(LogHarness.Batch(new Entry(At(1), EntryKind.Membership, MembershipFormat.Write(members))));
@@ -61,7 +61,7 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Nothing_is_saved_of_a_witness_or_of_a_directory_without_entries()
+    public void A_witness_or_a_directory_without_entries_cannot_be_backed_up()
     {
         PersistBatch omitted = LogHarness.Batch(new Entry(At(1), EntryKind.Omitted, default));
         Assert.Equal(BackupRestore.WitnessMessage, Assert.Throws<IOException>(() => BackUp(omitted)).Message);

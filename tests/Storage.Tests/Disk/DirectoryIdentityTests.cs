@@ -18,7 +18,7 @@ public sealed class DirectoryIdentityTests
     private static readonly DirectoryOwner Owner = new("orders", new NodeId(2));
 
     [Fact]
-    public void A_file_between_two_names_is_left_as_it_is_when_it_is_another_nodes()
+    public void An_identity_file_between_two_renames_is_left_unchanged_if_it_belongs_to_another_node()
     {
         using var disk = new SimulatedDisk();
         Begin(disk, 7, hasLog: false);
@@ -29,7 +29,7 @@ public sealed class DirectoryIdentityTests
     }
 
     [Fact]
-    public void It_is_drawn_once_and_every_start_counts()
+    public void The_identity_is_generated_once_and_every_startup_is_counted()
     {
         var disk = new SimulatedDisk();
         Assert.Equal(new DirectoryLife(new NodeIdentity(7), new Incarnation(1, 100)), Begin(disk, 7, 100, hasLog: false));
@@ -44,7 +44,7 @@ public sealed class DirectoryIdentityTests
 
     /// <summary>A startup that ends before it has waited for the earlier promises to expire leaves the stored time unchanged (R3).</summary>
     [Fact]
-    public void It_remembers_how_long_the_node_protected_a_leader()
+    public void The_identity_file_stores_how_long_the_node_protected_a_leader()
     {
         var disk = new SimulatedDisk();
         Assert.Equal(0U, Begin(disk, 7, hasLog: false).ProtectedMs);
@@ -56,7 +56,7 @@ public sealed class DirectoryIdentityTests
     }
 
     [Fact]
-    public void Where_the_log_is_gone_the_identity_is_gone_too()
+    public void A_directory_that_has_lost_its_log_gets_a_new_identity()
     {
         var disk = new SimulatedDisk();
         Begin(disk, 7, hasLog: false);
@@ -77,7 +77,7 @@ public sealed class DirectoryIdentityTests
     [InlineData("orders", 3, true)]
     [InlineData("orders", 3, false)]
     [InlineData("bills", 2, true)]
-    public void The_directory_of_another_node_or_cluster_is_refused_and_left_as_it_is(string cluster, uint node, bool hasLog)
+    public void The_directory_of_another_node_or_cluster_is_rejected_and_left_unchanged(string cluster, uint node, bool hasLog)
     {
         var disk = new SimulatedDisk();
         Begin(disk, 7, hasLog: false);
@@ -90,7 +90,7 @@ public sealed class DirectoryIdentityTests
     }
 
     [Fact]
-    public void A_log_without_its_identity_is_refused()
+    public void A_log_without_its_identity_file_is_rejected()
     {
         var disk = new SimulatedDisk();
         var refused = Assert.Throws<StorageDamagedException>(() => Begin(disk, 7));
@@ -100,7 +100,7 @@ public sealed class DirectoryIdentityTests
     }
 
     [Fact]
-    public void After_a_crash_at_any_operation_it_is_the_one_that_was_told_and_no_life_comes_twice()
+    public void After_a_crash_at_any_operation_the_reported_identity_is_kept_and_no_incarnation_is_reused()
     {
         CrashReport birth = CrashAtEveryOperation.Run(() => new Lives(starts: 1));
         Assert.True(birth.Recoveries > 20, $"{birth}");
@@ -111,7 +111,7 @@ public sealed class DirectoryIdentityTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void One_damaged_copy_is_put_right_and_two_are_said(int copy)
+    public void One_corrupted_copy_is_repaired_and_two_are_reported(int copy)
     {
         var disk = new SimulatedDisk();
         Assert.False(Begin(disk, 7, 1, hasLog: false).IsRepaired);
@@ -134,7 +134,7 @@ public sealed class DirectoryIdentityTests
     }
 
     [Fact]
-    public void A_full_disk_leaves_nothing_of_a_new_one_and_does_not_stop_the_next_life()
+    public void A_full_disk_leaves_no_partial_identity_file_and_does_not_prevent_the_next_incarnation()
     {
         var disk = new SimulatedDisk { CapacityBytes = 16 };
         Assert.Throws<DiskFullException>(() => Begin(disk, 7, hasLog: false));

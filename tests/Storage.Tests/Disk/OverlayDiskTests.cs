@@ -64,7 +64,7 @@ public sealed class OverlayDiskTests : IDisposable
     }
 
     [Fact]
-    public void What_is_cut_off_or_skipped_reads_as_zeros()
+    public void Truncated_or_skipped_bytes_read_as_zeros()
     {
         using (IDiskFile file = _copy.Open("a"))
         {

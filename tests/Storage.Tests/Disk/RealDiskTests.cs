@@ -15,7 +15,7 @@ namespace DEngine.Storage.Tests.Disk;
 public sealed class RealDiskTests
 {
     [Fact]
-    public void A_directory_serves_one_owner_at_a_time()
+    public void A_directory_can_be_opened_by_only_one_owner_at_a_time()
     {
         using var directory = new TemporaryDirectory();
         using (new RealDisk(directory.Path))
@@ -29,7 +29,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void A_directory_that_is_not_there_is_made()
+    public void A_missing_directory_is_created()
     {
         using var directory = new TemporaryDirectory();
         using var disk = new RealDisk(Path.Combine(directory.Path, "one", "two"));
@@ -40,7 +40,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void What_it_makes_only_its_user_may_look_into()
+    public void New_files_and_directories_are_accessible_only_to_their_user()
     {
         if (OperatingSystem.IsWindows()) return;
         using var directory = new TemporaryDirectory();
@@ -55,7 +55,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void A_directory_that_cannot_be_locked_for_another_reason_is_not_called_in_use()
+    public void A_directory_that_cannot_be_locked_for_another_reason_is_not_reported_as_in_use()
     {
         if (OperatingSystem.IsWindows()) return;
         using var directory = new TemporaryDirectory();
@@ -66,7 +66,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void A_directory_that_goes_or_is_replaced_under_its_owner_is_noticed()
+    public void A_directory_that_is_removed_or_replaced_while_open_is_detected()
     {
         if (OperatingSystem.IsWindows()) return;
         using var directory = new TemporaryDirectory();
@@ -86,7 +86,7 @@ public sealed class RealDiskTests
 
     /// <summary>A child process has a copy of every file descriptor until it calls exec, and a lock belongs to all copies.</summary>
     [Fact]
-    public async Task A_directory_is_free_at_once_although_the_application_starts_programs()
+    public async Task A_directory_is_unlocked_immediately_even_while_the_application_starts_child_processes()
     {
         if (OperatingSystem.IsWindows()) return;
         using var directory = new TemporaryDirectory();
@@ -132,7 +132,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void Names_that_are_not_flat_are_refused()
+    public void File_names_that_are_paths_or_empty_are_rejected()
     {
         using var directory = new TemporaryDirectory();
         using var disk = new RealDisk(directory.Path);
@@ -148,7 +148,7 @@ public sealed class RealDiskTests
     /// Simulates a process that ends in the middle of its work, without closing or syncing the log. Data that reached the OS is still there.
     /// </summary>
     [Fact]
-    public void What_was_written_outlives_the_process_without_a_sync()
+    public void Written_entries_survive_a_process_crash_without_a_sync()
     {
         using var directory = new TemporaryDirectory();
         var disk = new RealDisk(directory.Path);
@@ -186,7 +186,7 @@ public sealed class RealDiskTests
     }
 
     [Property(MaxTest = 40)]
-    public void Disks_in_memory_show_what_a_real_one_shows(ushort[] codes)
+    public void In_memory_disks_behave_like_a_real_disk(ushort[] codes)
     {
         using var directory = new TemporaryDirectory();
         using var real = new RealDisk(directory.Path);
@@ -196,7 +196,7 @@ public sealed class RealDiskTests
     }
 
     [Fact]
-    public void What_was_cut_off_reads_as_zeros_when_the_file_grows_again()
+    public void Truncated_bytes_read_as_zeros_when_the_file_grows_again()
     {
         using var directory = new TemporaryDirectory();
         using var real = new RealDisk(directory.Path);

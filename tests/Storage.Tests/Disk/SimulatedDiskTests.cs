@@ -12,7 +12,7 @@ public sealed class SimulatedDiskTests
     private const int Sector = 512;
 
     [Fact]
-    public void What_is_not_synced_is_lost_with_the_machine_and_kept_when_only_the_process_ends()
+    public void Unsynced_data_is_lost_in_a_power_loss_and_kept_in_a_process_crash()
     {
         var disk = new SimulatedDisk();
         IDiskFile file = disk.Create("a");
@@ -106,7 +106,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void A_dead_process_can_do_nothing_more()
+    public void After_a_simulated_crash_every_operation_of_the_crashed_process_fails()
     {
         var disk = new SimulatedDisk();
         IDiskFile file = disk.Create("a");
@@ -134,7 +134,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void Shortening_a_file_forgets_what_was_behind_its_new_end()
+    public void Shortening_a_file_discards_the_data_after_its_new_end()
     {
         var disk = new SimulatedDisk();
         IDiskFile file = disk.Create("a");

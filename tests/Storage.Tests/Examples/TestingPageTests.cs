@@ -36,7 +36,7 @@ public sealed class TestingPageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Every_line_of_code_on_the_page_is_of_this_file()
+    public void Every_line_of_code_on_the_page_appears_in_this_file()
     {
         string root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;

@@ -17,7 +17,7 @@ public sealed class CommittedTests
     private const int HalfBytes = HardStateFile.SlotBytes / 2;
 
     [Fact]
-    public void What_was_committed_with_a_synced_batch_is_known_after_a_restart()
+    public void The_commit_index_of_a_synced_batch_is_known_after_a_restart()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = Filled(disk, entries: 5))
@@ -40,7 +40,7 @@ public sealed class CommittedTests
     }
 
     [Fact]
-    public void A_clean_stop_tells_it_durably()
+    public void A_graceful_shutdown_stores_the_commit_index_durably()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = Filled(disk, entries: 5))
@@ -55,7 +55,7 @@ public sealed class CommittedTests
 
     /// <summary>Uncommitted entries are truncated and others are committed in their place, with a crash at each disk operation.</summary>
     [Fact]
-    public void What_was_cut_is_never_taken_for_what_is_committed()
+    public void Truncated_entries_are_never_reported_as_committed()
     {
         var known = new HashSet<long>();
         CrashReport report = CrashAtEveryOperation.Run(() => new Replaced(known), new CrashOptions { Shuffles = 30 });
@@ -64,7 +64,7 @@ public sealed class CommittedTests
     }
 
     [Fact]
-    public void A_damaged_log_does_not_know_it()
+    public void A_corrupted_log_has_no_known_commit_index()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = Filled(disk, entries: 20))
@@ -81,7 +81,7 @@ public sealed class CommittedTests
 
     /// <summary>If the snapshot that the log depends on is missing, the node recovers, and the entries that follow may be from another log.</summary>
     [Fact]
-    public void A_recovery_that_begins_forgets_it()
+    public void Starting_a_recovery_resets_the_commit_index()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = Filled(disk, entries: 5))
@@ -98,7 +98,7 @@ public sealed class CommittedTests
     }
 
     [Fact]
-    public void An_older_image_does_not_know_it()
+    public void A_stale_copy_has_no_known_commit_index()
     {
         var disk = new SimulatedDisk();
         var options = new WriteAheadLogOptions { Life = 1 };
@@ -117,7 +117,7 @@ public sealed class CommittedTests
 
     /// <summary>An earlier version reads the first half of each copy, and writes zeros where this version stores the commit index.</summary>
     [Fact]
-    public void Copies_of_earlier_versions_are_read_and_can_read_this_one()
+    public void The_hard_state_file_is_compatible_with_earlier_versions_in_both_directions()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = Filled(disk, entries: 5))

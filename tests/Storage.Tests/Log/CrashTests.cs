@@ -21,7 +21,7 @@ public sealed class CrashTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void Nothing_synced_is_lost_and_nothing_superseded_returns_whichever_operation_the_crash_falls_on(ulong seed, int entries, int shuffles)
+    public void A_crash_at_any_operation_loses_no_synced_data_and_restores_no_superseded_data(ulong seed, int entries, int shuffles)
     {
         var script = new LogScript(seed, entries);
         var counters = new Counters();

@@ -29,7 +29,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_flipped_bit_is_put_right(ulong seed)
+    public void A_flipped_bit_is_repaired(ulong seed)
     {
         SimulatedDisk disk = Played(seed, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out long lastGroup);
@@ -77,7 +77,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_damaged_place_is_isolated_and_can_be_filled_by_what_a_leader_sends(ulong seed)
+    public void A_corrupted_region_is_isolated_and_can_be_repaired_with_entries_from_a_leader(ulong seed)
     {
         SimulatedDisk disk = Played(seed, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out long lastGroup);
@@ -117,7 +117,7 @@ public sealed class DamageTests(ITestOutputHelper output)
 
     /// <summary>Wherever Open is interrupted, the next Open also reports an incomplete log, and returns the entries before the corruption.</summary>
     [Fact]
-    public void A_crash_while_damage_is_being_marked_hides_nothing()
+    public void A_crash_while_corruption_is_being_marked_does_not_hide_it()
     {
         SimulatedDisk disk = Played(seed: 5, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out _);
@@ -129,7 +129,7 @@ public sealed class DamageTests(ITestOutputHelper output)
 
     /// <summary>Here only the hard-state file can supply the term and vote, and no crash may lose them from both that file and the log.</summary>
     [Fact]
-    public void A_crash_while_damage_is_being_marked_leaves_term_and_vote()
+    public void A_crash_while_corruption_is_being_marked_preserves_the_term_and_vote()
     {
         var disk = new SimulatedDisk();
         var voted = new HardState(3, new NodeId(2));
@@ -144,7 +144,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Where_term_and_vote_may_be_lost_nothing_is_changed_on_disk_and_the_message_says_where_and_which_entries()
+    public void If_the_term_and_vote_may_be_lost_the_disk_is_unchanged_and_the_error_names_the_position_and_the_entries()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, OneSegment))
@@ -174,7 +174,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_log_that_is_gone_is_missed()
+    public void A_missing_log_is_detected()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -189,7 +189,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_misdirected_write_is_never_believed()
+    public void A_misdirected_write_is_never_accepted()
     {
         int damaged = 0, dropped = 0;
         for (int record = 3; record < 40; record++)
@@ -220,7 +220,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_record_copied_to_another_place_is_not_believed_there()
+    public void A_record_copied_to_another_position_is_not_accepted_there()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, OneSegment)) LogHarness.Append(log, term: 1, firstIndex: 1, count: 6);
@@ -233,7 +233,7 @@ public sealed class DamageTests(ITestOutputHelper output)
 
     /// <summary>A client may store a copy of a log in a value. Those records are valid, but not at this position.</summary>
     [Fact]
-    public void A_payload_that_holds_records_of_a_log_does_not_make_a_torn_tail_look_like_damage()
+    public void A_payload_that_contains_log_records_does_not_make_a_torn_tail_look_like_corruption()
     {
         var other = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(other, OneSegment))
@@ -261,7 +261,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_record_of_an_abandoned_branch_is_not_believed_even_in_its_own_place()
+    public void A_record_of_an_abandoned_branch_is_not_accepted_even_at_its_original_position()
     {
         var disk = new SimulatedDisk();
         var abandoned = new SimulatedDisk();
@@ -282,7 +282,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_segment_that_is_missing_in_the_middle_or_at_the_beginning_is_damage()
+    public void A_missing_first_or_middle_segment_is_corruption()
     {
         SimulatedDisk disk = SeveralSegments();
         for (long sequence = 1; sequence <= 3; sequence++)
@@ -295,7 +295,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_segment_of_another_log_or_another_time_is_damage()
+    public void A_segment_of_another_log_or_another_sequence_number_is_corruption()
     {
         SimulatedDisk disk = SeveralSegments();
         SimulatedDisk other = SeveralSegments(term: 2);
@@ -310,7 +310,7 @@ public sealed class DamageTests(ITestOutputHelper output)
 
     /// <summary>No later record can reveal that the segment is foreign, so its header has to.</summary>
     [Fact]
-    public void A_last_segment_of_another_log_is_damage_though_it_holds_one_group_only()
+    public void A_last_segment_of_another_log_is_corruption_even_if_it_holds_only_one_group()
     {
         SimulatedDisk disk = OneGroupInTheLastSegment(term: 1), other = OneGroupInTheLastSegment(term: 2);
         disk.Poke(SegmentName.Of(2), 0, other.Peek(SegmentName.Of(2)));
@@ -326,7 +326,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_segment_cut_short_in_its_durable_part_is_damage()
+    public void A_segment_truncated_in_its_durable_part_is_corruption()
     {
         SimulatedDisk disk = SeveralSegments();
         using (IDiskFile file = disk.Open(SegmentName.Of(2))) file.SetLength(1000);
@@ -335,7 +335,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_log_of_a_newer_format_is_refused_without_calling_it_damage()
+    public void A_log_in_a_newer_format_is_rejected_but_not_reported_as_corrupted()
     {
         var disk = new SimulatedDisk();
         LogHarness.Open(disk).Dispose();

@@ -10,7 +10,7 @@ namespace DEngine.Storage.Tests.Wal;
 public sealed class DeviceErrorTests(ITestOutputHelper output)
 {
     [Fact]
-    public void After_a_device_error_at_any_operation_the_log_refuses_further_use_and_what_was_synced_is_found()
+    public void After_a_device_error_at_any_operation_the_log_rejects_further_use_and_synced_data_is_recovered()
     {
         var script = new LogScript(seed: 7, entries: 120);
         var recorder = new OperationRecorder();
@@ -42,7 +42,7 @@ public sealed class DeviceErrorTests(ITestOutputHelper output)
 
     /// <summary>In simulator seeds 758 and 3495, the file's name was visible but not durable, and a power loss removed the entire log.</summary>
     [Fact]
-    public void What_is_written_after_a_failed_directory_sync_and_a_new_start_is_durable_in_name_too()
+    public void After_a_failed_directory_sync_and_a_restart_new_entries_and_their_file_name_are_durable()
     {
         var recorder = new OperationRecorder();
         LogHarness.Open(new SimulatedDisk(recorder)).Dispose();
@@ -57,7 +57,7 @@ public sealed class DeviceErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void What_is_found_after_a_failed_sync_is_durable_though_the_pages_were_dropped_as_clean()
+    public void Entries_recovered_after_a_failed_sync_are_durable_although_their_pages_were_marked_clean()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = LogHarness.Open(disk);

@@ -17,7 +17,7 @@ public sealed class FailedSyncTests
     private static readonly WriteAheadLogOptions MemoryFirst = LogHarness.Tiny with { AcknowledgesUnsynced = true, BootId = 7 };
 
     [Fact]
-    public void A_start_after_a_failed_sync_knows_that_acknowledged_entries_may_be_lost()
+    public void A_startup_after_a_failed_sync_reports_that_acknowledged_entries_may_be_lost()
     {
         var disk = new SimulatedDisk();
         WriteUnsynced(disk, MemoryFirst, new FaultFrom(0, new DiskFault(DiskFaultKind.IoError), DiskOperationKind.Sync));
@@ -29,7 +29,7 @@ public sealed class FailedSyncTests
     }
 
     [Fact]
-    public void If_the_disk_accepts_nothing_any_more_the_memory_of_the_machine_takes_the_note()
+    public void If_the_disk_fails_every_operation_the_loss_marker_is_kept_in_the_memory_of_the_machine()
     {
         var note = new Note();
         WriteAheadLogOptions options = MemoryFirst with { MachineNote = note };
@@ -50,7 +50,7 @@ public sealed class FailedSyncTests
     [InlineData(DiskFaultKind.IoError)]
     [InlineData(DiskFaultKind.CrashBefore)]
     [InlineData(DiskFaultKind.CrashAfter)]
-    public void A_start_that_fails_does_not_make_the_next_one_forget(DiskFaultKind second)
+    public void A_failed_startup_does_not_hide_a_loss_from_the_next_one(DiskFaultKind second)
     {
         var killed = new SimulatedDisk();
         WriteUnsynced(killed, MemoryFirst, null);
@@ -70,7 +70,7 @@ public sealed class FailedSyncTests
     }
 
     [Fact]
-    public void Disk_first_nothing_is_acknowledged_that_a_failed_sync_can_lose()
+    public void In_disk_first_mode_a_failed_sync_loses_no_acknowledged_entry()
     {
         var disk = new SimulatedDisk();
         WriteUnsynced(disk, LogHarness.Tiny, new FaultFrom(0, new DiskFault(DiskFaultKind.IoError), DiskOperationKind.Sync));

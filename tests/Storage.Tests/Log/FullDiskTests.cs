@@ -17,7 +17,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     [InlineData(1, 0)]
     [InlineData(1, 100)]
     [InlineData(2, 1_000_000)]
-    public void A_refused_batch_leaves_nothing_behind_and_succeeds_when_tried_again(ulong seed, int keptBytes)
+    public void A_rejected_batch_leaves_no_trace_and_succeeds_when_retried(ulong seed, int keptBytes)
     {
         var script = new LogScript(seed, entries: 150);
         int refusals = 0;
@@ -37,7 +37,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_disk_that_stays_full_keeps_refusing_and_keeps_what_was_acknowledged()
+    public void A_disk_that_stays_full_keeps_rejecting_writes_and_keeps_acknowledged_data()
     {
         var script = new LogScript(seed: 5, entries: 120);
         int refusals = 0;
@@ -74,7 +74,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Real_capacity_runs_out_and_comes_back()
+    public void Writes_fail_when_the_disk_capacity_runs_out_and_succeed_when_it_is_raised()
     {
         var disk = new SimulatedDisk { CapacityBytes = 3 * 4096 };
         using WriteAheadLog log = LogHarness.Open(disk);
@@ -93,7 +93,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     /// <summary>The caller of Finish has to know that the shutdown record is missing, because a torn part of it may be on the disk (seed 4649).</summary>
     [Fact]
-    public void An_end_without_room_for_its_note_says_so_and_has_everything()
+    public void Finish_on_a_full_disk_throws_and_loses_no_entries()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -108,7 +108,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_write_gets_the_room_of_segments_that_wait_to_be_used_again()
+    public void A_write_can_use_the_space_of_segments_that_wait_to_be_recycled()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny with { RecycledSegmentsMax = 4 }))
@@ -127,7 +127,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     [InlineData(0, DiskOperationKind.Rename)]
     [InlineData(1, DiskOperationKind.Write)]
     [InlineData(1, DiskOperationKind.Rename)]
-    public void A_segment_that_was_refused_leaves_the_files_as_they_were_and_is_made_later(int spares, DiskOperationKind refused)
+    public void A_segment_that_cannot_be_created_leaves_the_files_unchanged_and_is_created_later(int spares, DiskOperationKind refused)
     {
         using var disk = new SimulatedDisk();
         var files = new SegmentFiles(disk, LogHarness.Tiny with { RecycledSegmentsMax = spares });
@@ -162,7 +162,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     [InlineData(0, false)]
     [InlineData(4000, false)]
     [InlineData(20_000, true)]
-    public void A_drop_needs_no_room_and_gives_back_the_open_segment_where_its_successor_fits(int free, bool isGivenBack)
+    public void A_drop_needs_no_free_space_and_frees_the_open_segment_if_the_next_segment_fits(int free, bool isGivenBack)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny with { SegmentBytes = 1 << 16 }))

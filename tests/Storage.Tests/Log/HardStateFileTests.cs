@@ -14,7 +14,7 @@ public class HardStateFileTests
     private const int PlaceBytes = HardStateFile.SlotBytes;
 
     [Fact]
-    public void A_write_that_ended_anywhere_leaves_the_copy_readable()
+    public void A_write_that_is_torn_at_any_byte_leaves_the_file_readable()
     {
         var disk = new SimulatedDisk();
         byte[] before = [];
@@ -46,7 +46,7 @@ public class HardStateFileTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_place_that_has_the_bytes_of_the_other_one_is_damaged(int from)
+    public void A_slot_that_has_the_bytes_of_the_other_slot_is_corrupted(int from)
     {
         var disk = new SimulatedDisk();
         using var copy = new HardStateFile(disk);
@@ -64,7 +64,7 @@ public class HardStateFileTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_vote_that_has_landed_in_the_wrong_place_is_not_forgotten(int votesBefore)
+    public void A_vote_that_was_written_to_the_wrong_slot_is_not_forgotten(int votesBefore)
     {
         var disk = new SimulatedDisk();
         var vote = new HardState(7, new NodeId(2));
@@ -93,7 +93,7 @@ public class HardStateFileTests
     }
 
     [Fact]
-    public void A_vote_of_another_directory_in_the_wrong_place_is_not_believed()
+    public void A_vote_of_another_directory_in_the_wrong_slot_is_not_accepted()
     {
         var disk = new SimulatedDisk();
         var own = new HardState(2, new NodeId(1));
@@ -111,7 +111,7 @@ public class HardStateFileTests
     /// disk before it has completely rewritten that slot.
     /// </summary>
     [Fact]
-    public void A_place_that_an_earlier_process_failed_to_sync_is_written_again()
+    public void A_slot_that_an_earlier_process_failed_to_sync_is_written_again()
     {
         var vote = new HardState(5, new NodeId(2));
         var disk = new SimulatedDisk(new NthFault(DiskOperationKind.Sync, 1, new DiskFault(DiskFaultKind.IoError)));
@@ -130,7 +130,7 @@ public class HardStateFileTests
 
     /// <summary>Seed 81377: two places on one disk are corrupted together, and each would have revealed corruption of the other alone.</summary>
     [Fact]
-    public void A_torn_looking_end_beside_a_damaged_copy_is_taken_for_damage()
+    public void A_tail_that_looks_torn_is_treated_as_corruption_if_the_hard_state_file_is_also_corrupted()
     {
         var options = new WriteAheadLogOptions { SegmentBytes = 64 << 10 };
         var disk = new SimulatedDisk();

@@ -23,7 +23,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     /// reported after the gap.
     /// </summary>
     [Fact]
-    public void A_filled_gap_leaves_the_log_as_it_was()
+    public void Repairing_a_gap_restores_the_original_log()
     {
         var random = new DeterministicRandom(21);
         int filled = 0, doubtful = 0;
@@ -64,7 +64,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     /// The segment with the gap is dropped, and the one with its repair stays. The log opens, and has all entries after the snapshot (seed 2671).
     /// </summary>
     [Fact]
-    public void A_log_whose_gap_was_filled_loses_nothing_by_a_drop_anywhere()
+    public void A_log_whose_gap_was_repaired_loses_nothing_in_a_drop_at_any_index()
     {
         var random = new DeterministicRandom(24);
         int filled = 0;
@@ -101,7 +101,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     [InlineData(false)]
     [InlineData(true)]
     [Trait("Size", "Long")]
-    public void A_log_that_was_healed_twice_loses_nothing_by_a_drop_anywhere(bool isMendedByLeader)
+    public void A_log_that_was_repaired_twice_loses_nothing_in_a_drop_at_any_index(bool isMendedByLeader)
     {
         var random = new DeterministicRandom(25);
         int healedTwice = 0;
@@ -136,7 +136,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_replaced_the_end_of_a_log_behind_a_gap_does_not_hide_the_gap(bool isCutFirst)
+    public void Entries_that_replaced_the_end_of_the_log_after_a_gap_do_not_hide_the_gap(bool isCutFirst)
     {
         var disk = new SimulatedDisk();
         var options = new WriteAheadLogOptions();
@@ -170,7 +170,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
 
     /// <summary>Once a leader's entry replaces the entries after the gap, the gap can no longer be repaired, and the log ends with that entry.</summary>
     [Fact]
-    public void What_a_leader_gives_takes_the_place_of_what_is_behind_the_gap()
+    public void Entries_from_a_leader_replace_the_entries_after_the_gap()
     {
         var random = new DeterministicRandom(22);
         for (int i = 0; i < 60; i++)
@@ -190,7 +190,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_log_that_was_recovering_before_it_was_damaged_is_not_to_be_filled()
+    public void A_log_that_was_already_recovering_when_it_was_corrupted_cannot_be_repaired_by_peers()
     {
         var random = new DeterministicRandom(23);
         SimulatedDisk disk = Whole();
@@ -213,7 +213,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     [InlineData(31)]
     [InlineData(32)]
     [InlineData(33)]
-    public void No_crash_while_a_gap_is_filled_loses_what_is_behind_it(ulong seed)
+    public void A_crash_while_a_gap_is_repaired_never_loses_the_entries_after_it(ulong seed)
     {
         CrashReport report = CrashAtEveryOperation.Run(() => new FillScenario(seed), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });
         output.WriteLine(report.ToString());

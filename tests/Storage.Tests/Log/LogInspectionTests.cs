@@ -14,7 +14,7 @@ public sealed class LogInspectionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void An_inspection_says_what_recovery_finds(ulong seed)
+    public void An_inspection_reports_what_recovery_finds(ulong seed)
     {
         var disk = new SimulatedDisk();
         var model = new LogModel(LogState.Empty);
@@ -57,7 +57,7 @@ public sealed class LogInspectionTests
     }
 
     [Fact]
-    public void Damage_is_a_finding_and_what_comes_before_it_is_shown()
+    public void Corruption_is_reported_together_with_the_entries_before_it()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -79,14 +79,14 @@ public sealed class LogInspectionTests
     }
 
     [Fact]
-    public void A_directory_without_a_log_is_told()
+    public void Inspecting_a_missing_log_or_directory_throws()
     {
         Assert.Throws<FileNotFoundException>(() => LogInspection.Read(new SimulatedDisk()));
         Assert.Throws<DirectoryNotFoundException>(() => new ReadOnlyDisk("/does/not/exist"));
     }
 
     [Fact]
-    public void A_directory_that_is_in_use_can_be_looked_at_and_not_changed()
+    public void A_directory_that_is_in_use_can_be_inspected_but_not_changed()
     {
         using var directory = new TemporaryDirectory();
         using var owner = new RealDisk(directory.Path);

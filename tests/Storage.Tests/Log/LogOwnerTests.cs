@@ -19,7 +19,7 @@ public sealed class LogOwnerTests
     private static readonly NodeIdentity Other = new(0x2222);
 
     [Fact]
-    public void A_log_of_another_directory_is_refused_and_left_as_it_is()
+    public void A_log_of_another_directory_is_rejected_and_left_unchanged()
     {
         SimulatedDisk disk = Written(One);
         Dictionary<string, byte[]> before = Content(disk);
@@ -38,7 +38,7 @@ public sealed class LogOwnerTests
     [Theory]
     [InlineData("wal-0000000000000002.log")]
     [InlineData("hard-state")]
-    public void One_file_of_another_directory_is_enough(string file)
+    public void One_file_of_another_directory_is_enough_to_reject_the_log(string file)
     {
         SimulatedDisk disk = Written(One);
         byte[] foreign = Written(Other).Peek(file);
@@ -49,7 +49,7 @@ public sealed class LogOwnerTests
     }
 
     [Fact]
-    public void Every_segment_says_whose_it_is_the_recycled_ones_and_those_of_later_starts_too()
+    public void Every_segment_records_its_owner_including_recycled_ones_and_those_of_later_startups()
     {
         SimulatedDisk disk = Written(One);
         for (int start = 0; start < 3; start++)
@@ -67,7 +67,7 @@ public sealed class LogOwnerTests
     [Theory]
     [InlineData(HardStateFile.Name)]
     [InlineData(HardStateFile.AgainName)]
-    public void A_log_that_is_gone_but_for_the_copy_of_the_vote_is_refused_at_every_start_with_the_same_words(string name)
+    public void A_log_of_which_only_the_hard_state_file_is_left_is_rejected_at_every_startup_with_the_same_message(string name)
     {
         var disk = new SimulatedDisk();
         Start(disk, drawn: 1, new HardState(5, new NodeId(3)));
@@ -79,7 +79,7 @@ public sealed class LogOwnerTests
     }
 
     [Fact]
-    public void After_a_crash_at_any_operation_of_the_first_starts_the_log_is_still_the_directory_s_own()
+    public void After_a_crash_at_any_operation_of_the_first_startups_the_log_still_belongs_to_its_directory()
     {
         CrashReport starts = CrashAtEveryOperation.Run(() => new FirstStarts());
         Assert.True(starts.Recoveries > 60, $"{starts}");
@@ -89,7 +89,7 @@ public sealed class LogOwnerTests
     [Theory]
     [InlineData(2, RecoveryReason.Superseded)]
     [InlineData(1, RecoveryReason.None)]
-    public void A_log_that_does_not_know_of_the_newest_life_is_an_older_image(uint known, RecoveryReason expected)
+    public void A_log_that_lacks_the_newest_incarnation_is_reported_as_a_stale_copy(uint known, RecoveryReason expected)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, Of(One) with { Life = 1 })) LogHarness.Append(first, term: 1, firstIndex: 1, count: 3);

@@ -13,10 +13,10 @@ namespace DEngine.Storage.Tests.Wal;
 public sealed class LogPropertyTests
 {
     [Property(MaxTest = 150, StartSize = 10, EndSize = 120)]
-    public void Any_sequence_of_writes_truncations_drops_syncs_and_reopenings_leaves_what_a_list_would(uint[] codes) => Play(codes, crash: false);
+    public void Any_sequence_of_writes_truncations_drops_syncs_and_reopenings_matches_a_list_model(uint[] codes) => Play(codes, crash: false);
 
     [Property(MaxTest = 150, StartSize = 10, EndSize = 120)]
-    public void Any_sequence_with_power_losses_in_between_leaves_a_state_from_the_last_synced_one_on(uint[] codes) => Play(codes, crash: true);
+    public void Any_sequence_with_power_losses_recovers_the_last_synced_state_or_a_later_one(uint[] codes) => Play(codes, crash: true);
 
     /// <summary>Makes one call for each number. The number is hashed to choose the call and its argument.</summary>
     private static void Play(uint[] codes, bool crash)

@@ -20,7 +20,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     private const int Piece = 700;
 
     [Fact]
-    public void A_sound_log_is_read_from_front_to_end_and_nothing_is_changed()
+    public void An_intact_log_is_read_from_start_to_end_and_nothing_is_changed()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = Filled(disk);
@@ -36,7 +36,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Every_bit_that_turns_over_while_the_node_runs_is_put_right()
+    public void Any_bit_that_flips_while_the_node_runs_is_repaired()
     {
         var random = new DeterministicRandom(7);
         for (int i = 0; i < 400; i++)
@@ -57,7 +57,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
 
     /// <summary>Wherever the corruption is, it is gone once the entries of its segment are dropped, and the log remains usable.</summary>
     [Fact]
-    public void A_damaged_segment_leaves_with_its_entries()
+    public void A_corrupted_segment_is_removed_when_its_entries_are_dropped()
     {
         var random = new DeterministicRandom(9);
         int repaired = 0, dropped = 0;
@@ -93,7 +93,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
 
     /// <summary>Entries that were superseded, and are never read again, do not keep a corrupted segment from being dropped.</summary>
     [Fact]
-    public void A_damaged_segment_of_superseded_entries_leaves_too()
+    public void A_corrupted_segment_of_superseded_entries_is_also_removed()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -119,7 +119,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_copy_of_term_and_vote_is_put_right_wherever_it_is_damaged()
+    public void The_hard_state_file_is_repaired_wherever_it_is_corrupted()
     {
         for (int place = 0; place < 2; place++)
         {
@@ -147,7 +147,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
 
     /// <summary>The remains of a rejected write must not invalidate the hard-state file (found by the simulator, seed 53).</summary>
     [Fact]
-    public void A_write_of_term_and_vote_that_found_no_room_leaves_nothing_once_it_has_succeeded()
+    public void A_write_of_term_and_vote_that_hit_a_full_disk_leaves_no_corruption_after_a_successful_retry()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = LogHarness.Open(disk);
@@ -164,7 +164,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void What_is_not_synced_yet_is_not_looked_at()
+    public void Unsynced_records_are_not_scrubbed()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = LogHarness.Open(disk);
@@ -178,7 +178,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_segment_that_cannot_be_read_stays_and_the_log_goes_on()
+    public void An_unreadable_segment_is_kept_and_the_log_remains_usable()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = Filled(disk);
@@ -199,7 +199,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     [InlineData(4, 700, 90)]
     [InlineData(0, 520, 10)]
     [Trait("Size", "Long")]
-    public void No_crash_while_damage_is_got_rid_of_hides_any_of_it(long sequence, int offset, int bytes)
+    public void A_crash_while_corruption_is_being_removed_never_hides_it(long sequence, int offset, int bytes)
     {
         string file = sequence == 0 ? HardStateFile.Name : SegmentName.Of(sequence);
         var options = new CrashOptions { Threads = 2, CrashesDuringRecovery = false, Shuffles = TestSize.Of(1, new CrashOptions().Shuffles) };
@@ -220,7 +220,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Damage_beside_a_gap_that_no_peer_fills_does_not_make_the_log_grow(int segment)
+    public void Corruption_in_addition_to_an_unrepaired_gap_does_not_make_the_log_grow(int segment)
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog whole = LogHarness.Open(disk, LogHarness.Tiny)) LogHarness.Append(whole, 1, 1, 300);
@@ -259,7 +259,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
 
     /// <summary>An emptied log drops the entries that a snapshot covers, and continues after the snapshot, whether or not its files are intact.</summary>
     [Fact]
-    public void A_damaged_log_that_begins_anew_behind_a_snapshot_is_read_again()
+    public void A_corrupted_log_that_restarts_after_a_snapshot_can_be_read_again()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk)) LogHarness.Append(log, term: 1, firstIndex: 1, count: 4);

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.Wal;
 public sealed class LogSyncCountTests
 {
     [Fact]
-    public void A_group_of_entries_is_one_write_one_sync_and_one_write_into_memory()
+    public void A_group_of_entries_costs_one_log_sync_and_one_unsynced_write_to_the_hard_state_file()
     {
         List<DiskOperation> operations = Record(groups: 500, payloadBytes: 100, withVotes: false);
         Assert.Equal(500, Count(operations, DiskOperationKind.Sync, isCopy: false));
@@ -20,7 +20,7 @@ public sealed class LogSyncCountTests
     }
 
     [Fact]
-    public void A_group_with_a_vote_syncs_the_copy_once()
+    public void A_group_with_a_vote_syncs_the_hard_state_file_once()
     {
         List<DiskOperation> operations = Record(groups: 100, payloadBytes: 100, withVotes: true);
         Assert.Equal(100, Count(operations, DiskOperationKind.Sync, isCopy: false));
@@ -28,7 +28,7 @@ public sealed class LogSyncCountTests
     }
 
     [Fact]
-    public void How_far_the_log_goes_is_synced_once_a_MiB()
+    public void The_recorded_end_of_the_log_is_synced_once_per_MiB()
     {
         List<DiskOperation> operations = Record(groups: 640, payloadBytes: 64 << 10, withVotes: false);
         Assert.InRange(Count(operations, DiskOperationKind.Sync, isCopy: true), 35, 42);

@@ -23,7 +23,7 @@ public sealed class LongRecordTests
     [InlineData(5000)]
     [InlineData(64 << 10)]
     [InlineData(1 << 20)]
-    public void Garbage_in_a_long_record_is_never_put_right_as_one_bit(int payloadBytes)
+    public void Garbage_in_a_long_record_is_never_repaired_as_one_flipped_bit(int payloadBytes)
     {
         for (int seed = 1; seed <= 10; seed++)
         {
@@ -39,7 +39,7 @@ public sealed class LongRecordTests
     }
 
     [Fact]
-    public void The_scrub_does_not_put_a_long_record_right_either()
+    public void The_scrub_does_not_repair_a_long_record_either()
     {
         var disk = new SimulatedDisk();
         using WriteAheadLog log = LogHarness.Open(disk, new WriteAheadLogOptions { SegmentBytes = 64 << 10, ZeroAheadBytes = 4096 });
@@ -71,7 +71,7 @@ public sealed class LongRecordTests
     [InlineData(0, RecoveryReason.None)]
     [InlineData(1, RecoveryReason.Damaged)]
     [InlineData(800, RecoveryReason.Damaged)]
-    public void A_long_record_that_is_damaged_twice_is_lost_unless_its_checksum_is_right_again(int bitsApart, RecoveryReason recovery)
+    public void A_long_record_that_is_corrupted_twice_is_lost_unless_its_checksum_is_correct_again(int bitsApart, RecoveryReason recovery)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))

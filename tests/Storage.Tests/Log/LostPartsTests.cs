@@ -21,7 +21,7 @@ public sealed class LostPartsTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_log_without_its_newest_segments_is_damaged_and_keeps_the_vote(int lost)
+    public void A_log_without_its_newest_segments_is_corrupted_and_keeps_the_vote(int lost)
     {
         for (int seed = 1; seed <= 5; seed++)
         {
@@ -37,7 +37,7 @@ public sealed class LostPartsTests
     }
 
     [Fact]
-    public void A_newest_segment_that_is_cut_short_is_damaged_when_an_entry_is_lost()
+    public void A_truncated_newest_segment_is_corruption_if_an_entry_is_lost()
     {
         var random = new DeterministicRandom(7);
         int losing = 0;
@@ -62,7 +62,7 @@ public sealed class LostPartsTests
     /// mark the log as complete.
     /// </summary>
     [Fact]
-    public void A_log_that_is_cut_short_behind_older_damage_can_be_mended()
+    public void A_log_that_is_truncated_after_older_corruption_can_be_repaired()
     {
         for (int seed = 1; seed <= 20; seed++)
         {
@@ -94,7 +94,7 @@ public sealed class LostPartsTests
 
     /// <summary>The drop record for the first segments was in the last segment, which is missing too (seed 89627).</summary>
     [Fact]
-    public void A_log_that_has_lost_the_note_of_a_drop_is_opened_again_and_again()
+    public void A_log_that_has_lost_a_drop_record_can_be_opened_repeatedly()
     {
         using TemporaryDirectory directory = Filled(1);
         using (var disk = new RealDisk(directory.Path))
@@ -122,7 +122,7 @@ public sealed class LostPartsTests
 
     /// <summary>No later record shows that the last group was synced, so the hard-state file has to.</summary>
     [Fact]
-    public void Damage_to_the_last_synced_group_is_not_taken_for_a_torn_tail()
+    public void Corruption_of_the_last_synced_group_is_not_mistaken_for_a_torn_tail()
     {
         for (int seed = 1; seed <= 20; seed++)
         {
@@ -146,7 +146,7 @@ public sealed class LostPartsTests
     }
 
     [Fact]
-    public void Without_any_segment_the_copy_says_that_there_was_a_log()
+    public void Without_any_segment_the_hard_state_file_shows_that_there_was_a_log()
     {
         using TemporaryDirectory directory = Filled(1);
         foreach (string segment in Segments(directory)) File.Delete(segment);
@@ -162,7 +162,7 @@ public sealed class LostPartsTests
     [InlineData(0)]
     [InlineData(512)]
     [InlineData(600)]
-    public void A_log_whose_copy_of_term_and_vote_is_gone_or_cut_short_is_refused_and_left_as_it_is(int length)
+    public void A_log_whose_hard_state_file_is_missing_or_truncated_is_rejected_and_left_unchanged(int length)
     {
         using TemporaryDirectory directory = Filled(1);
         string copy = Path.Combine(directory.Path, HardStateFile.Name);
@@ -180,7 +180,7 @@ public sealed class LostPartsTests
     }
 
     [Fact]
-    public void A_copy_of_an_earlier_time_does_not_take_the_place_of_what_the_log_says()
+    public void An_outdated_hard_state_file_does_not_override_the_log()
     {
         using TemporaryDirectory directory = Filled(1, stopAt: 250, out byte[] early);
         File.WriteAllBytes(Path.Combine(directory.Path, HardStateFile.Name), early);

@@ -25,7 +25,7 @@ public sealed class MendedLogTests
     [InlineData(true, 0)]
     [InlineData(false, 60)]
     [InlineData(true, 60)]
-    public void A_log_that_a_leader_has_mended_opens_after_a_drop_anywhere(bool opensAgain, int terms)
+    public void A_log_that_a_leader_has_repaired_opens_after_a_drop_at_any_index(bool opensAgain, int terms)
     {
         var random = new DeterministicRandom(77);
         int mended = 0, logs = TestSize.Of(100, 400);
@@ -66,7 +66,7 @@ public sealed class MendedLogTests
     /// <summary>The segments of a repaired gap are removed one at a time.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public void No_crash_while_a_filled_gap_is_dropped_keeps_the_log_from_opening()
+    public void A_crash_while_a_repaired_gap_is_dropped_never_keeps_the_log_from_opening()
     {
         foreach (int seed in Enumerable.Range(1, TestSize.Of(2, 8)))
             CrashAtEveryOperation.Run(() => new DropScenario((ulong)seed), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });
@@ -81,7 +81,7 @@ public sealed class MendedLogTests
     [InlineData(0, 24)]
     [InlineData(60, 24)]
     [InlineData(60, 40)]
-    public void A_log_opens_whose_damaged_segment_went_before_the_rest_was_mended(int terms, int end)
+    public void A_log_opens_if_its_corrupted_segment_was_dropped_before_the_rest_was_repaired(int terms, int end)
     {
         for (int before = 5; before < 40; before++)
         {

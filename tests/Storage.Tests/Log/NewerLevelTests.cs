@@ -10,7 +10,7 @@ namespace DEngine.Storage.Tests.Wal;
 public sealed class NewerLevelTests
 {
     [Fact]
-    public void A_log_with_an_entry_of_a_newer_feature_level_is_refused_and_left_as_it_is()
+    public void A_log_with_an_entry_of_a_newer_feature_level_is_rejected_and_left_unchanged()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))

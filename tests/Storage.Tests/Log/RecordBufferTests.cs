@@ -10,7 +10,7 @@ namespace DEngine.Storage.Tests.Wal;
 public sealed class RecordBufferTests
 {
     [Fact]
-    public void A_buffer_gives_back_what_one_large_write_has_taken()
+    public void A_buffer_releases_the_memory_of_one_large_write()
     {
         const int kept = 1 << 20;
         var buffer = new RecordBuffer(kept);
@@ -21,7 +21,7 @@ public sealed class RecordBufferTests
     }
 
     [Fact]
-    public void A_note_fits_an_open_segment_whose_disk_is_full()
+    public void A_drop_record_fits_in_the_open_segment_on_a_full_disk()
     {
         using var disk = new SimulatedDisk();
         using var log = new WriteAheadLog(disk, new WriteAheadLogOptions { SegmentBytes = 8192, ZeroAheadBytes = 4096 });

@@ -33,7 +33,7 @@ public sealed class SegmentTests
 
     /// <summary>A random sequence found that the call returned without a sync if there was nothing to drop.</summary>
     [Fact]
-    public void What_was_written_before_a_drop_is_durable_after_it_also_when_nothing_is_dropped()
+    public void Writes_before_a_drop_are_durable_after_it_even_if_nothing_is_dropped()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -84,7 +84,7 @@ public sealed class SegmentTests
     }
 
     [Fact]
-    public void A_log_dropped_beyond_its_end_begins_anew_behind_the_snapshot()
+    public void A_log_dropped_beyond_its_end_restarts_after_the_snapshot()
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -113,7 +113,7 @@ public sealed class SegmentTests
     }
 
     [Fact]
-    public void Segment_size_may_change_between_starts()
+    public void The_segment_size_may_change_between_startups()
     {
         var disk = new SimulatedDisk();
         for (int i = 0; i < 6; i++)
@@ -126,7 +126,7 @@ public sealed class SegmentTests
     }
 
     [Fact]
-    public void Options_out_of_range_are_refused()
+    public void Options_out_of_range_are_rejected()
     {
         var disk = new SimulatedDisk();
         Assert.Throws<ArgumentOutOfRangeException>(() => new WriteAheadLog(disk, new WriteAheadLogOptions { SegmentBytes = 4095 }));

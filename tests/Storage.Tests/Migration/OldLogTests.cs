@@ -41,7 +41,7 @@ public sealed class OldLogTests
         Assert.Equal([3], Commands(new OldLogWriter().Register(1).Command(2, 1, 1).Entries(2, 2, 2).Command(3, 1, 1, term: 2)));
 
     [Fact]
-    public void The_sessions_of_the_snapshot_decide_about_the_entries_behind_it() =>
+    public void The_sessions_in_the_snapshot_decide_which_later_commands_are_applied() =>
         Assert.Equal([12, 14], Commands(new OldLogWriter().Entries(1, 1, 10).Snapshot(1, 10).Command(11, 1, 5).Command(12, 1, 4).Command(13, 1, 3).Command(14, 1, 6)));
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class OldLogTests
     }
 
     [Fact]
-    public void Dropped_segments_are_not_missed_and_others_are()
+    public void A_missing_segment_fails_the_migration_unless_it_was_dropped()
     {
         Assert.Equal("1:5 1:6", Positions(Migrate(Without(1, firstNeeded: 2)).Entries));
         AssertRefused(Without(1, firstNeeded: 1), "wal-0000000000000001.log is missing");
@@ -77,7 +77,7 @@ public sealed class OldLogTests
     }
 
     [Fact]
-    public void A_torn_tail_is_dropped_and_damage_to_what_was_synced_is_refused()
+    public void A_torn_tail_is_dropped_and_corruption_of_synced_data_is_rejected()
     {
         Assert.Equal("1:1 1:2", Positions(Migrate(Damaged(old => old)).Entries));
         AssertRefused(Damaged(old => old.Sync()), "is corrupted at offset 592");
@@ -93,7 +93,7 @@ public sealed class OldLogTests
     }
 
     [Fact]
-    public void A_flipped_bit_in_the_last_record_is_not_taken_for_a_torn_tail()
+    public void A_flipped_bit_in_the_last_record_is_not_mistaken_for_a_torn_tail()
     {
         OldLogWriter old = new OldLogWriter().Entries(1, 1, 2);
         old.Disk.FlipBit(old.Segment, old.End - 20, 3);
@@ -101,7 +101,7 @@ public sealed class OldLogTests
     }
 
     [Fact]
-    public void A_segment_between_two_names_is_read()
+    public void A_segment_between_two_renames_is_read()
     {
         OldLogWriter old = new OldLogWriter().Entries(1, 1, 1).NextSegment().Entries(1, 2, 2);
         old.Disk.Rename(old.Segment, SegmentName.Again(2));
@@ -109,7 +109,7 @@ public sealed class OldLogTests
     }
 
     [Fact]
-    public void Damage_that_the_old_release_has_marked_is_refused_until_the_leader_or_a_snapshot_has_replaced_it()
+    public void Corruption_that_the_old_release_has_marked_is_rejected_until_the_leader_or_a_snapshot_has_replaced_it()
     {
         AssertRefused(Marked(), "lost records before entry 4");
         Assert.Equal("1:1 1:2 1:3 1:4", Positions(Migrate(Marked().Entries(1, 3, 4).Record(RecordKind.Life, 0, 0)).Entries));
@@ -126,7 +126,7 @@ public sealed class OldLogTests
     [InlineData(8, false, RecoveryReason.None)]
     [InlineData(7, true, RecoveryReason.None)]
     [InlineData(7, false, RecoveryReason.UnsyncedLost)]
-    public void A_MemFirst_node_recovers_only_if_its_machine_stopped_under_it(long bootId, bool isCleanStop, RecoveryReason expected)
+    public void A_MemFirst_node_enters_recovery_only_if_its_machine_rebooted_without_a_graceful_shutdown(long bootId, bool isCleanStop, RecoveryReason expected)
     {
         OldLogWriter old = new OldLogWriter(bootId).Entries(1, 1, 2);
         Assert.Equal(expected, Migrate(isCleanStop ? old.Record(RecordKind.Life, 0, 0) : old).Found.Recovery);

@@ -32,7 +32,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     [Theory]
     [InlineData(4 << 20, Keys / 20)]
     [InlineData(64 << 10, Keys)]
-    public void A_transfer_reads_in_short_steps_and_gives_the_bytes_of_a_whole_snapshot(int portionBytes, int readsMax)
+    public void A_transfer_reads_in_short_steps_and_produces_the_bytes_of_a_full_snapshot(int portionBytes, int readsMax)
     {
         Fill(portionBytes);
         StateOffer offer = _paged.BeginOffer(CaptureOf(_paged, new CapturePurpose.Offer()));
@@ -45,7 +45,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     }
 
     [Fact]
-    public void Bytes_that_a_peer_has_lost_are_given_again_and_the_last_ones_cost_no_read()
+    public void Bytes_that_a_peer_has_lost_are_sent_again_and_the_most_recent_ones_cost_no_read()
     {
         Fill(64 << 10);
         StateOffer offer = _paged.BeginOffer(CaptureOf(_paged, new CapturePurpose.Offer()));
@@ -60,7 +60,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     }
 
     [Fact]
-    public void A_damaged_value_among_its_neighbours_is_never_sent()
+    public void A_corrupted_value_among_intact_neighbors_is_never_sent()
     {
         Fill(4 << 20);
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(5000, new byte[64]);
@@ -92,7 +92,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     }
 
     [Fact]
-    public void A_page_that_cannot_be_read_keeps_no_other_from_being_cleaned()
+    public void An_unreadable_page_does_not_keep_other_pages_from_being_cleaned()
     {
         Fill(4 << 20);
         long before = _paged.Volume.DiskBytes;
@@ -111,7 +111,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     }
 
     [Fact]
-    public void A_damaged_value_that_was_compacted_during_a_backup_is_forgotten_without_another_write()
+    public void A_corrupted_value_that_was_compacted_during_a_backup_is_forgotten_without_another_write()
     {
         Fill(4 << 20);
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(500, new byte[64]);

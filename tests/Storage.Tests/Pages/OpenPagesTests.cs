@@ -30,7 +30,7 @@ public sealed class OpenPagesTests : IDisposable
     [Theory]
     [InlineData(16)]
     [InlineData(Pages)]
-    public void As_many_pages_stay_open_as_there_are_descriptors_for(int descriptors)
+    public void As_many_pages_stay_open_as_the_descriptor_limit_allows(int descriptors)
     {
         using var reads = new SharedPageReads(_disk, descriptors);
         for (int page = 0; page < Pages; page++) Assert.Equal(page, ByteOf(reads, page));
@@ -40,7 +40,7 @@ public sealed class OpenPagesTests : IDisposable
     }
 
     [Fact]
-    public void Readers_that_push_pages_out_never_close_one_under_another_reader()
+    public void A_reader_that_evicts_pages_never_closes_one_that_another_reader_is_using()
     {
         using var reads = new SharedPageReads(_disk, openFilesMax: 2);
         Parallel.For(0, 5000, new ParallelOptions { MaxDegreeOfParallelism = 8 }, number => Assert.Equal(number % 5, ByteOf(reads, number % 5)));

@@ -33,7 +33,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Both_give_the_same_replies_and_snapshots_through_cleaning_and_restarts_and_an_old_state_stays_as_it_was(ulong seed)
+    public void Both_stores_give_the_same_replies_and_snapshots_through_cleaning_and_restarts_and_an_old_capture_is_unchanged(ulong seed)
     {
         _random = new DeterministicRandom(seed);
         for (int round = 1; round <= 12; round++)
@@ -64,7 +64,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
     }
 
     [Fact]
-    public void Overwrites_at_random_leave_the_pages_below_twice_the_data()
+    public void Random_overwrites_keep_the_pages_below_twice_the_size_of_the_data()
     {
         Fill();
         long filled = _paged.DiskBytes;

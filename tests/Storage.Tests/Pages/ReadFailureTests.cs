@@ -59,7 +59,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void Dispose() => _disk.Dispose();
 
     [Fact]
-    public void A_start_that_meets_one_gives_nothing_up()
+    public void A_read_error_at_startup_discards_nothing()
     {
         string[] files = [.. _disk.Shown().Order(StringComparer.Ordinal)];
         for (int failing = 1, reads = 1; reads >= failing; failing++)
@@ -85,7 +85,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     [InlineData(".log")]
     [InlineData(".snap")]
     [InlineData(".page")]
-    public void The_scrub_reports_it_and_changes_nothing(string suffix)
+    public void The_scrub_reports_a_read_error_and_changes_nothing(string suffix)
     {
         using var node = new Storages(_disk);
         (_changes, _fails) = (0, operation => operation.File.EndsWith(suffix, StringComparison.Ordinal));
@@ -100,7 +100,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void A_value_is_not_lost_for_it()
+    public void A_read_error_does_not_mark_a_value_as_lost()
     {
         using var node = new Storages(_disk);
         _fails = static _ => true;
@@ -129,7 +129,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void A_state_for_a_peer_names_the_read_that_has_failed()
+    public void An_offer_for_a_peer_reports_the_read_that_failed()
     {
         using var node = new Storages(_disk);
         StateOffer offer = node.Store.BeginOffer(node.Applier.CaptureFor(new CapturePurpose.Offer(), level: FeatureLevel.Third));
@@ -142,7 +142,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void An_error_that_passes_starts_no_repair()
+    public void A_transient_read_error_starts_no_repair()
     {
         using var node = new Storages(_disk);
         Wear(0, StoredBytes);
@@ -160,7 +160,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     [InlineData("scrub")]
     [InlineData("backup")]
     [InlineData("offer")]
-    public void All_values_in_a_bad_sector_are_named_whichever_reader_has_met_it(string reader)
+    public void All_values_in_a_bad_sector_are_reported_as_lost_whichever_reader_finds_it(string reader)
     {
         using var node = new Storages(_disk);
         Wear(StoredBytes, 3 * StoredBytes);
@@ -173,7 +173,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void A_page_with_a_bad_sector_is_written_anew_with_the_value_of_a_peer()
+    public void A_page_with_a_bad_sector_is_rewritten_with_the_value_from_a_peer()
     {
         using var node = new Storages(_disk);
         Wear(StoredBytes, StoredBytes);
@@ -188,7 +188,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void A_value_that_no_peer_gives_back_is_kept_over_a_restart_and_served_when_it_can_be_read_again()
+    public void A_value_that_no_peer_repairs_is_kept_across_a_restart_and_served_when_it_is_readable_again()
     {
         using (var node = new Storages(_disk))
         {
@@ -220,7 +220,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void A_summary_in_a_bad_sector_is_written_anew_before_a_start_needs_it()
+    public void A_summary_in_a_bad_sector_is_rewritten_before_a_startup_needs_it()
     {
         using var node = new Storages(_disk);
         Wear(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
@@ -229,7 +229,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void The_scrub_goes_on_behind_a_value_that_stays_unreadable()
+    public void The_scrub_continues_after_a_value_that_stays_unreadable()
     {
         using var node = new Storages(_disk);
         Wear(StoredBytes, StoredBytes);
@@ -243,7 +243,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void The_scrub_gets_to_the_pages_of_a_node_that_saves_faster_than_it_reads()
+    public void The_scrub_reaches_the_pages_of_a_node_that_saves_faster_than_it_scrubs()
     {
         using var node = new Storages(_disk);
         Wear(StoredBytes, StoredBytes);

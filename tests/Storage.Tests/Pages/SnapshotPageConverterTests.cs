@@ -33,7 +33,7 @@ public sealed class SnapshotPageConverterTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    public void An_empty_node_takes_a_state_that_fills_nine_tenths_of_its_disk_and_starts_from_it(byte level)
+    public void An_empty_node_receives_a_state_that_fills_nine_tenths_of_its_disk_and_starts_from_it(byte level)
     {
         Sent sent = Sent.Of(keys: 200, valueBytes: 1000, new FeatureLevel(0, level));
         using var disk = new SimulatedDisk { CapacityBytes = sent.Bytes.Length * 10L / 9 };
@@ -50,7 +50,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_cluster_below_the_level_of_pages_gets_no_checkpoint()
+    public void A_cluster_below_the_feature_level_for_pages_gets_no_checkpoint()
     {
         Sent sent = Sent.Of(keys: 200, valueBytes: 1000, FeatureLevel.Second);
         using var disk = new SimulatedDisk { CapacityBytes = sent.Bytes.Length * 3L / 2 };
@@ -65,7 +65,7 @@ public sealed class SnapshotPageConverterTests
 
     /// <summary>Pages of short values take more space than the snapshot, which becomes apparent only while they are written.</summary>
     [Fact]
-    public void A_state_whose_pages_do_not_fit_is_not_sent_over_and_over_and_is_taken_when_there_is_room()
+    public void A_state_whose_pages_do_not_fit_is_not_sent_repeatedly_and_is_accepted_when_there_is_free_space()
     {
         Sent sent = Sent.Of(keys: 2000, valueBytes: 33, FeatureLevel.Fifth);
         using var disk = new SimulatedDisk { CapacityBytes = sent.Bytes.Length + (3 * PageBytes) };
@@ -80,7 +80,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_snapshot_that_was_damaged_on_its_way_leaves_nothing()
+    public void A_snapshot_that_was_corrupted_in_transit_leaves_no_files()
     {
         Sent sent = Sent.Of(keys: 200, valueBytes: 1000, FeatureLevel.Fifth);
         sent.Bytes[^2000] ^= 1;
@@ -97,7 +97,7 @@ public sealed class SnapshotPageConverterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_crash_at_any_step_leaves_the_old_state_or_the_new_one_and_the_transfer_can_end(bool isSamePosition)
+    public void A_crash_at_any_step_leaves_the_old_state_or_the_new_one_and_the_transfer_can_complete(bool isSamePosition)
     {
         Sent next = Sent.Of(keys: 10, valueBytes: 700, FeatureLevel.Fifth);
         Sent first = isSamePosition ? next : Sent.Of(keys: 5, valueBytes: 700, FeatureLevel.Fifth);
@@ -109,7 +109,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_backup_that_fills_nine_tenths_of_a_disk_is_restored_with_the_history_that_it_has_on_a_large_one()
+    public void A_backup_that_fills_nine_tenths_of_a_disk_is_restored_with_the_same_lineage_as_on_a_large_disk()
     {
         Sent backup = Sent.Of(keys: 200, valueBytes: 1000, FeatureLevel.Fifth, hasMembers: false);
         using var small = new SimulatedDisk { CapacityBytes = backup.Bytes.Length * 10L / 9 };
@@ -124,7 +124,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_backup_that_release_0_4_can_read_is_restored_as_it_is()
+    public void A_backup_that_release_0_4_can_read_is_restored_unchanged()
     {
         Sent backup = Sent.Of(keys: 200, valueBytes: 1000, FeatureLevel.Fourth, hasMembers: false);
         using var disk = new SimulatedDisk { CapacityBytes = backup.Bytes.Length * 3L / 2 };
@@ -135,7 +135,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_restore_whose_pages_do_not_fit_leaves_nothing()
+    public void A_restore_whose_pages_do_not_fit_leaves_no_files()
     {
         Sent backup = Sent.Of(keys: 2000, valueBytes: 33, FeatureLevel.Fifth, hasMembers: false);
         using var disk = new SimulatedDisk { CapacityBytes = backup.Bytes.Length + (3 * PageBytes) };
@@ -146,7 +146,7 @@ public sealed class SnapshotPageConverterTests
     }
 
     [Fact]
-    public void A_crash_at_any_step_of_a_restore_leaves_all_of_it_or_a_directory_that_is_restored_again()
+    public void A_crash_at_any_step_of_a_restore_leaves_a_complete_directory_or_one_that_can_be_restored_again()
     {
         Sent backup = Sent.Of(keys: 10, valueBytes: 700, FeatureLevel.Fifth, hasMembers: false);
 

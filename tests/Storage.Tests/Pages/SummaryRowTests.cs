@@ -12,7 +12,7 @@ public sealed class SummaryRowTests
     private static readonly byte[] Summary = [.. ValueLengths.SelectMany(RowOf)];
 
     [Fact]
-    public void A_summary_that_is_cut_anywhere_or_goes_on_is_refused()
+    public void A_summary_that_is_truncated_anywhere_or_has_extra_bytes_is_rejected()
     {
         Assert.Equal(ValueLengths, Read(Summary).Select(row => row.ValueLength));
         for (int length = 0; length < Summary.Length; length++) Assert.Throws<InvalidDataException>(() => Read(Summary[..length]));
@@ -27,13 +27,13 @@ public sealed class SummaryRowTests
     [InlineData(5, 5, -1, 0)]
     [InlineData(5, 5, 1, -1)]
     [InlineData(5, 5, 1, StoreLimits.PartsCeiling + 1)]
-    public void A_row_with_a_number_that_no_version_has_is_refused(long createRevision, long revision, long version, int step) =>
+    public void A_row_with_an_impossible_revision_version_or_step_is_rejected(long createRevision, long revision, long version, int step) =>
         Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordMetadata(createRevision, revision, version, 0), step)), slots: 1));
 
     [Theory]
     [InlineData(-1)]
     [InlineData(int.MaxValue)]
-    public void A_row_with_a_length_that_no_value_has_is_refused(int length)
+    public void A_row_with_an_impossible_value_length_is_rejected(int length)
     {
         // The short value stands in for the digest that a long one has.
         byte[] row = Encode(new NewRow("key"u8, new byte[sizeof(ulong)], new RecordMetadata(5, 5, 1, 0), step: 0) { ValueLength = length });
@@ -41,7 +41,7 @@ public sealed class SummaryRowTests
     }
 
     [Fact]
-    public void Damaged_bytes_are_refused_or_give_rows_that_can_be_used() => Seeds.Check(20, random =>
+    public void Corrupted_bytes_are_rejected_or_give_usable_rows() => Seeds.Check(20, random =>
     {
         int refusals = 0;
         for (int attempt = 0; attempt < 100; attempt++)

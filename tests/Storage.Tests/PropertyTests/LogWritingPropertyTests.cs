@@ -8,10 +8,10 @@ namespace DEngine.Storage.Tests.PropertyTests;
 public sealed class LogWritingPropertyTests
 {
     [Fact]
-    public void A_log_gives_back_what_it_has_acknowledged_after_any_faults() => Seeds.Check(300, LogLifeProperty.Run);
+    public void A_log_recovers_its_acknowledged_entries_after_any_faults() => Seeds.Check(300, LogLifeProperty.Run);
 
     [Fact]
-    public void The_copy_of_term_and_vote_is_read_as_documented_and_is_repaired() => Seeds.Check(200, VoteCopyProperty.Run);
+    public void The_hard_state_file_is_read_as_documented_and_is_repaired() => Seeds.Check(200, VoteCopyProperty.Run);
 
     [Fact]
     public void The_log_in_memory_behaves_like_a_list() => Seeds.Check(100, MemoryLogProperty.Run);

@@ -7,16 +7,16 @@ namespace DEngine.Storage.Tests.PropertyTests;
 public sealed class ReplayPropertyTests
 {
     [Fact]
-    public void Each_damaged_record_is_repaired_marked_or_cut_as_documented() => Seeds.Check(200, SegmentProperty.Run);
+    public void Each_corrupted_record_is_repaired_marked_or_truncated_as_documented() => Seeds.Check(200, SegmentProperty.Run);
 
     [Fact]
-    public void A_forged_record_with_a_right_checksum_is_never_believed() => Seeds.Check(200, ForgedLogProperty.Run);
+    public void A_forged_record_with_a_correct_checksum_is_never_accepted() => Seeds.Check(200, ForgedLogProperty.Run);
 
     [Fact]
-    public void A_log_that_is_damaged_between_starts_gives_back_only_its_own_entries() => Seeds.Check(200, LogLivesProperty.Run);
+    public void A_log_that_is_corrupted_between_startups_returns_only_its_own_entries() => Seeds.Check(200, LogLivesProperty.Run);
 
     [Fact]
-    public void The_pieces_of_a_damaged_log_agree_with_a_plain_table() => Seeds.Check(100, SparseLogProperty.Run);
+    public void The_pieces_of_a_corrupted_log_agree_with_a_plain_table() => Seeds.Check(100, SparseLogProperty.Run);
 
     [Fact]
     public void Records_and_headers_have_the_documented_bytes() => Seeds.Check(100, FormatProperty.Run);

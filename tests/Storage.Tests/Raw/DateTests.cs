@@ -37,7 +37,7 @@ public sealed class DateTests
     [InlineData(1, 1)]
     [InlineData(2, 2)]
     [InlineData(3, 2)]
-    public void The_date_follows_when_most_clocks_are_set_and_elapsed_time_does_not(int nodes, int set)
+    public void The_date_follows_a_change_of_most_clocks_and_elapsed_time_does_not(int nodes, int set)
     {
         using var cluster = new ClockedCluster(nodes);
         cluster.Start([.. Enumerable.Range(1, nodes).Select(id => (uint)id)]);
@@ -65,7 +65,7 @@ public sealed class DateTests
     }
 
     [Fact]
-    public void Slow_answers_and_small_differences_of_clocks_do_not_move_the_date()
+    public void Slow_responses_and_small_clock_differences_do_not_move_the_date()
     {
         using var cluster = new ClockedCluster(3);
         cluster.Start(1, 2, 3);

@@ -48,7 +48,7 @@ public sealed class RawMemberTests
     }
 
     [Fact]
-    public void An_order_that_cannot_be_carried_out_is_refused_with_its_reason()
+    public void An_admin_request_that_cannot_be_carried_out_is_rejected_with_the_reason()
     {
         using var cluster = new ClockedCluster(1);
         cluster.Start(1);
@@ -63,7 +63,7 @@ public sealed class RawMemberTests
     [InlineData(new uint[] { 3, 2, 1 }, false)]
     [InlineData(new uint[] { 1 }, true)]
     [InlineData(new uint[] { 1, 2, 3, 4 }, true)]
-    public void Voters_that_contradict_the_disk_are_reported_and_the_disk_counts(uint[] voters, bool contradicts)
+    public void Voters_that_contradict_the_disk_are_reported_and_the_disk_takes_precedence(uint[] voters, bool contradicts)
     {
         IDisk[] disks = [new MemoryDisk(), new MemoryDisk(), new MemoryDisk()];
         using (LocalCluster cluster = new(id => disks[id - 1], new Random(1)))

@@ -12,7 +12,7 @@ public sealed class RawNodeTests
     private static readonly RawNodeOptions Alone = new() { NodeId = 1, Voters = [1] };
 
     [Fact]
-    public void A_node_that_was_away_catches_up_by_a_snapshot_and_all_survive_a_restart()
+    public void A_node_that_was_down_catches_up_from_a_snapshot_and_all_nodes_survive_a_restart()
     {
         IDisk[] disks = [new MemoryDisk(), new MemoryDisk(), new MemoryDisk()];
         using LocalCluster cluster = new(id => disks[id - 1], new Random(1));
@@ -67,7 +67,7 @@ public sealed class RawNodeTests
     }
 
     [Fact]
-    public void A_message_that_is_damaged_or_for_another_node_or_cluster_is_dropped()
+    public void A_message_that_is_corrupted_or_for_another_node_or_cluster_is_dropped()
     {
         RawNodeOptions options = new() { NodeId = 1, Voters = [1, 2, 3] };
         using RawNode sender = Start(options, new MemoryDisk());
@@ -91,7 +91,7 @@ public sealed class RawNodeTests
     }
 
     [Fact]
-    public void A_log_of_the_hosts_own_is_read_back_and_its_loss_is_refused()
+    public void A_custom_log_storage_is_read_back_and_its_loss_prevents_startup()
     {
         using MemoryDisk disk = new();
         using MemoryLog log = new();

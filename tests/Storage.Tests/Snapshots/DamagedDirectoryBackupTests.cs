@@ -24,7 +24,7 @@ public sealed class DamagedDirectoryBackupTests
     }
 
     [Fact]
-    public void With_a_vote_in_doubt_the_log_is_saved_up_to_the_damage()
+    public void With_an_uncertain_vote_the_log_is_saved_up_to_the_corruption()
     {
         using SimulatedDisk disk = SnapshotAtTenOfThirty();
         Harm.Garble(disk, 25);

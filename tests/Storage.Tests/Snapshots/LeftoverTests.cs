@@ -12,7 +12,7 @@ public sealed class LeftoverTests
     [Theory]
     [InlineData(20, true)]
     [InlineData(21, false)]
-    public void A_transfer_that_was_given_up_goes_with_a_newer_snapshot_of_the_node(long saved, bool isKept)
+    public void An_abandoned_transfer_is_deleted_when_the_node_saves_a_newer_snapshot(long saved, bool isKept)
     {
         using var disk = new SimulatedDisk();
         using var files = new SnapshotFiles(disk);
@@ -64,7 +64,7 @@ public sealed class LeftoverTests
     }
 
     [Fact]
-    public void No_more_damaged_snapshots_are_kept_than_whole_ones()
+    public void No_more_corrupted_snapshots_are_kept_than_intact_ones()
     {
         using var disk = new SimulatedDisk();
         using var files = new SnapshotFiles(disk);

@@ -19,7 +19,7 @@ public sealed class LongChunkTests
     [InlineData(SnapshotSection.Sessions, 5000, false, false)]
     [InlineData(SnapshotSection.State, 3000, true, false)]
     [InlineData(SnapshotSection.State, 5000, true, true)]
-    public void A_bit_in_a_chunk_is_put_right_where_the_guess_is_safe(SnapshotSection section, int length, bool isRight, bool needsDigest)
+    public void A_flipped_bit_in_a_chunk_is_repaired_only_if_the_guess_is_safe(SnapshotSection section, int length, bool isRight, bool needsDigest)
     {
         const int Chunk = SnapshotFormat.HeaderBytes;
         foreach (int at in (int[])[Chunk, Chunk + 1, Chunk + SnapshotFormat.ChunkHeaderBytes + (length / 2)])
@@ -46,7 +46,7 @@ public sealed class LongChunkTests
 
     /// <summary>The garbage looks like one flipped bit. The state does not match its digest, so the snapshot is reported as corrupted, not invalid.</summary>
     [Fact]
-    public void Garbage_in_a_long_chunk_of_the_state_does_not_come_to_its_digest()
+    public void Garbage_in_a_long_state_chunk_is_detected_by_the_digest()
     {
         var disk = new SimulatedDisk();
         string name;

@@ -29,7 +29,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     [InlineData(20, 21, false)]
     [InlineData(30, 15, true)]
     [InlineData(20, 21, true)]
-    public void The_node_has_all_it_had_and_no_longer_recovers(long last, long first, bool isDeleted)
+    public void A_node_whose_snapshot_returns_regains_its_state_and_ends_its_recovery(long last, long first, bool isDeleted)
     {
         Fill(last, first);
         if (isDeleted) _disk.Delete(SnapshotName.Of(Snapshot));
@@ -54,7 +54,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     [InlineData(30, 15, 25, false)]
     [InlineData(30, 21, 21, true)]
     [InlineData(30, 21, 21, false)]
-    public void A_log_that_has_also_lost_its_end_goes_on_recovering(long last, long first, long lostFrom, bool startsBetween)
+    public void A_log_that_has_also_lost_its_end_stays_in_recovery(long last, long first, long lostFrom, bool startsBetween)
     {
         Fill(last, first);
         long end = Harm.Find(_disk, lostFrom).Offset;
@@ -71,7 +71,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
     /// <summary>Elections fill a segment, so the truncate record is in a segment without entries, and the drop leaves only that segment.</summary>
     [Fact]
-    public void An_older_snapshot_does_not_end_the_recovery_when_the_entries_that_were_cut_are_dropped()
+    public void An_older_snapshot_does_not_end_the_recovery_when_the_truncated_entries_are_dropped()
     {
         using (WriteAheadLog log = LogHarness.Open(_disk, LogHarness.Tiny))
         {
@@ -93,7 +93,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Entries_from_a_leader_since_then_keep_the_node_recovering()
+    public void Entries_received_from_a_leader_since_the_loss_keep_the_node_in_recovery()
     {
         LoseSnapshot();
         Write(LogHarness.Batch(SnapshotHarness.Put(1, 1), SnapshotHarness.Put(1, 2)));
@@ -108,7 +108,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     [Theory]
     [InlineData(RecoveryReason.None)]
     [InlineData(RecoveryReason.Damaged)]
-    public void A_snapshot_that_an_accepted_loss_has_given_up_stays_aside(RecoveryReason since)
+    public void A_snapshot_that_was_abandoned_by_accepting_the_loss_stays_set_aside(RecoveryReason since)
     {
         LoseSnapshot();
         PersistBatch newHistory = LogHarness.Batch(SnapshotHarness.Put(2, 1));
@@ -123,7 +123,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_power_loss_while_the_snapshot_is_taken_back_loses_no_entry()
+    public void A_power_loss_while_the_snapshot_is_reinstated_loses_no_entry()
     {
         LoseSnapshot();
         Repair();

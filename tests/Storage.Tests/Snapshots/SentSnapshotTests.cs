@@ -48,7 +48,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_precedes_a_resumed_transfer_is_checked_in_portions_and_the_node_hears_of_each(bool wasOpen)
+    public void The_bytes_before_a_resumed_transfer_are_checked_in_portions_and_each_is_reported_to_the_node(bool wasOpen)
     {
         if (wasOpen) Read(2, _newer, 0, (int)_newer.Bytes);
         Read(2, _newer, 0, 0);
@@ -70,7 +70,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void Damage_in_any_portion_before_a_resumed_transfer_is_found()
+    public void Corruption_in_any_portion_before_a_resumed_transfer_is_detected()
     {
         Read(2, _newer, 0, (int)_newer.Bytes);
         _disk.FlipBit(SnapshotName.Of(_newer.Last), _newer.Bytes / 2, 0);
@@ -79,7 +79,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void Two_peers_that_get_different_snapshots_do_not_have_them_checked_from_the_front_at_each_turn()
+    public void Alternating_reads_of_two_snapshots_for_two_peers_do_not_restart_the_checks()
     {
         for (long offset = 0; offset + Portion <= _newer.Bytes; offset += Portion)
         {
@@ -95,7 +95,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void A_snapshot_that_was_being_read_gives_its_room_back_when_it_is_deleted(bool isSent, bool isForRoom)
+    public void Deleting_a_snapshot_that_was_being_read_frees_its_space(bool isSent, bool isForRoom)
     {
         if (isSent) Read(2, _older, 0, Length);
         else _files.Scrub(Length);
@@ -119,7 +119,7 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
 
     /// <summary>Otherwise the scrub would look for the file by its old name, and the node would stop as if its device had failed.</summary>
     [Fact]
-    public void The_scrub_leaves_a_snapshot_that_a_transfer_has_found_damaged()
+    public void The_scrub_skips_a_snapshot_that_a_transfer_has_found_corrupted()
     {
         _files.Scrub(Length);
         _disk.FlipBit(SnapshotName.Of(_older.Last), Portion, 0);

@@ -31,7 +31,7 @@ public sealed class SnapshotCrashTests(ITestOutputHelper output)
     });
 
     [Fact]
-    public void Whichever_operation_the_crash_falls_on_a_node_starts_with_everything_that_was_durable()
+    public void After_a_crash_at_any_operation_a_node_starts_with_everything_that_was_durable()
     {
         var whole = new StorageScript();
         whole.Play(new SimulatedDisk());

@@ -33,7 +33,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void Nodes_that_have_applied_the_same_write_the_same_bytes()
+    public void Nodes_that_have_applied_the_same_entries_write_the_same_bytes()
     {
         SnapshotId one = new SnapshotHarness().ApplyThrough(300).Save(Open(new SimulatedDisk()));
         SnapshotId other = new SnapshotHarness().ApplyThrough(300).Save(Open(new SimulatedDisk()));
@@ -41,7 +41,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void The_newest_few_are_kept_and_the_newest_is_found()
+    public void Only_the_newest_snapshots_are_retained_and_Open_finds_the_newest()
     {
         var disk = new SimulatedDisk();
         using SnapshotFiles files = Open(disk);
@@ -59,7 +59,7 @@ public sealed class SnapshotFilesTests
 
     /// <summary>A power loss may restore a partial file whose removal was not durable.</summary>
     [Fact]
-    public void A_start_keeps_the_newest_of_several_parts()
+    public void Startup_keeps_the_newest_of_several_partial_files()
     {
         var disk = new SimulatedDisk();
         using (SnapshotFiles files = Open(disk)) files.BeginReceive(new SnapshotId(new LogPosition(2, 20), 100, 1));
@@ -72,7 +72,7 @@ public sealed class SnapshotFilesTests
 
     /// <summary>The checksums identify any flipped bit in a complete snapshot, so it is repaired, on disk too.</summary>
     [Fact]
-    public void Every_bit_that_turns_over_is_put_right()
+    public void Any_flipped_bit_is_repaired()
     {
         var disk = new SimulatedDisk();
         SnapshotId saved = new SnapshotHarness().ApplyThrough(20).Save(Open(disk));
@@ -92,7 +92,7 @@ public sealed class SnapshotFilesTests
     /// If more than one bit is corrupted, loading reports the corrupted file. The previous snapshot is used instead, and the file is set aside.
     /// </summary>
     [Fact]
-    public void A_damaged_snapshot_is_noticed_anywhere_and_set_aside()
+    public void Corruption_anywhere_in_a_snapshot_is_detected_and_the_snapshot_is_set_aside()
     {
         var disk = new SimulatedDisk();
         var state = new SnapshotHarness();
@@ -119,7 +119,7 @@ public sealed class SnapshotFilesTests
     [InlineData(30)]
     [InlineData(700)]
     [InlineData(1500)]
-    public void What_comes_goes_on_where_an_earlier_process_stopped(int before)
+    public void A_transfer_resumes_where_an_earlier_process_stopped(int before)
     {
         byte[] bytes = Theirs(out SnapshotId snapshot, out ulong digest);
         var disk = new SimulatedDisk();
@@ -144,7 +144,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void What_was_received_and_damaged_since_is_fetched_again()
+    public void Received_bytes_that_were_corrupted_later_are_fetched_again()
     {
         byte[] bytes = Theirs(out SnapshotId snapshot, out _);
         var disk = new SimulatedDisk();
@@ -160,7 +160,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void Bytes_that_are_not_the_senders_are_refused_and_forgotten()
+    public void Bytes_that_differ_from_those_of_the_sender_are_rejected_and_deleted()
     {
         byte[] bytes = Theirs(out SnapshotId snapshot, out _);
         bytes[100] ^= 4;
@@ -174,7 +174,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void Another_snapshot_takes_the_place_of_what_has_come_of_one()
+    public void A_different_snapshot_replaces_a_partly_received_one()
     {
         Theirs(out SnapshotId snapshot, out _);
         var disk = new SimulatedDisk();
@@ -185,7 +185,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void A_disk_without_room_leaves_nothing_of_a_snapshot()
+    public void A_save_on_a_full_disk_leaves_no_files()
     {
         var disk = new SimulatedDisk { CapacityBytes = 500 };
         using SnapshotFiles files = Open(disk);
@@ -200,7 +200,7 @@ public sealed class SnapshotFilesTests
 
     /// <summary>The previous process published its last snapshot, but ended before removing the oldest. The next one fits only after that removal.</summary>
     [Fact]
-    public void A_snapshot_that_a_crash_left_over_does_not_take_the_room_of_the_next()
+    public void A_snapshot_left_over_from_a_crash_does_not_use_up_the_space_for_the_next()
     {
         var disk = new SimulatedDisk();
         using var files = new SnapshotFiles(disk) { PortionBytes = 100, ReserveBytes = 0 };
@@ -261,7 +261,7 @@ public sealed class SnapshotFilesTests
     /// The sender treats a duplicate response as a loss, and resends the parts in flight. Responding to those too would loop forever (seed 505).
     /// </summary>
     [Fact]
-    public void A_part_that_is_there_already_is_not_answered_and_one_behind_a_gap_is()
+    public void A_duplicate_part_gets_no_response_but_a_part_after_a_gap_does()
     {
         byte[] bytes = Theirs(out SnapshotId snapshot, out _);
         using SnapshotFiles files = Open(new SimulatedDisk());
@@ -280,7 +280,7 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
-    public void What_is_written_and_what_comes_is_synced_in_portions()
+    public void Written_and_received_snapshots_are_synced_in_portions()
     {
         var syncs = new SyncCounter();
         using var files = new SnapshotFiles(new SimulatedDisk(syncs)) { PortionBytes = 1000 };

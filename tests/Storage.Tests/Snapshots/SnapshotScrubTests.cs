@@ -19,7 +19,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     private const int Piece = 300;
 
     [Fact]
-    public void Sound_snapshots_are_read_from_front_to_end()
+    public void Intact_snapshots_are_read_from_start_to_end()
     {
         var disk = new SimulatedDisk();
         using SnapshotFiles files = TwoSnapshots(disk, out SnapshotId older, out SnapshotId newer, out _);
@@ -30,7 +30,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
 
     /// <summary>The log depends on the newest snapshot, so that snapshot is removed only when another one is durable.</summary>
     [Fact]
-    public void A_damaged_newest_snapshot_is_told_and_leaves_when_a_newer_one_is_durable()
+    public void A_corrupted_newest_snapshot_is_reported_and_is_set_aside_when_a_newer_one_is_durable()
     {
         var random = new DeterministicRandom(3);
         for (int i = 0; i < 150; i++)
@@ -56,7 +56,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_damaged_older_snapshot_is_set_aside()
+    public void A_corrupted_older_snapshot_is_set_aside()
     {
         var disk = new SimulatedDisk();
         using SnapshotFiles files = TwoSnapshots(disk, out SnapshotId older, out _, out _);
@@ -71,7 +71,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     [InlineData(16)]
     [InlineData(333)]
     [InlineData(100_000)]
-    public void What_is_damaged_is_not_sent(int piece)
+    public void Corrupted_bytes_are_not_sent(int piece)
     {
         var random = new DeterministicRandom(5);
         for (int i = 0; i < 100; i++)
@@ -100,7 +100,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_snapshot_that_is_replaced_or_removed_while_it_is_read_is_not_damaged()
+    public void A_snapshot_that_is_replaced_or_removed_while_it_is_read_is_not_reported_as_corrupted()
     {
         var disk = new SimulatedDisk();
         using SnapshotFiles files = TwoSnapshots(disk, out _, out _, out SnapshotHarness state);
@@ -114,7 +114,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Bits_that_are_put_right_at_a_start_are_counted()
+    public void Bits_that_are_repaired_at_startup_are_counted()
     {
         var disk = new SimulatedDisk();
         TwoSnapshots(disk, out _, out SnapshotId newer, out _).Dispose();
@@ -131,7 +131,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
     [InlineData(true)]
     [InlineData(false)]
     [Trait("Size", "Long")]
-    public void No_crash_while_a_damaged_snapshot_is_replaced_hides_it(bool isNewest)
+    public void A_crash_while_a_corrupted_snapshot_is_replaced_never_hides_the_corruption(bool isNewest)
     {
         CrashReport report = CrashAtEveryOperation.Run(() => new ReplaceScenario(isNewest), new CrashOptions { Threads = 2, CrashesDuringRecovery = false });
         output.WriteLine(report.ToString());

@@ -13,7 +13,7 @@ public sealed class SnapshotVerifierTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(100_000)]
-    public void A_whole_snapshot_is_whole_however_it_comes(int pieceBytes)
+    public void A_complete_snapshot_passes_verification_in_pieces_of_any_size(int pieceBytes)
     {
         byte[] bytes = Encode(out SnapshotId id);
         var offsets = new List<long>();
@@ -26,7 +26,7 @@ public sealed class SnapshotVerifierTests
 
     /// <summary>Flips one bit in each byte in turn.</summary>
     [Fact]
-    public void Every_byte_that_differs_is_noticed()
+    public void A_change_in_any_byte_is_detected()
     {
         byte[] bytes = Encode(out _);
         for (int i = 0; i < bytes.Length; i++)
@@ -50,7 +50,7 @@ public sealed class SnapshotVerifierTests
     }
 
     [Fact]
-    public void A_damaged_payload_is_named_and_what_follows_is_looked_at()
+    public void A_corrupted_payload_is_reported_and_the_later_chunks_are_still_checked()
     {
         byte[] bytes = Encode(out _);
         bytes[36 + 12 + 1] ^= 1;
@@ -61,7 +61,7 @@ public sealed class SnapshotVerifierTests
     }
 
     [Fact]
-    public void What_is_missing_at_the_end_or_follows_it_is_damage()
+    public void Missing_or_extra_bytes_at_the_end_are_corruption()
     {
         byte[] bytes = Encode(out _);
         for (int length = 0; length < bytes.Length; length++) Assert.False(Check(bytes[..length], 64).IsWhole, $"{length} bytes");
@@ -74,7 +74,7 @@ public sealed class SnapshotVerifierTests
     [Theory]
     [InlineData(0, "The file is not a DEngine snapshot")]
     [InlineData(36 + 3, "The chunk at offset 36 has an invalid length")]
-    public void Nothing_more_is_said_of_what_follows_a_place_that_cannot_be_passed(int at, string words)
+    public void Nothing_more_is_reported_after_corruption_that_cannot_be_skipped(int at, string words)
     {
         byte[] bytes = Encode(out _);
         bytes[at] ^= 0x80;
@@ -87,7 +87,7 @@ public sealed class SnapshotVerifierTests
     [InlineData(0, 8, 0)]
     [InlineData(2, 8, 2)]
     [InlineData(1, 4, -1)]
-    public void A_sound_end_that_does_not_count_the_chunks_before_it_is_damage(byte count, int length, long told)
+    public void An_intact_end_marker_with_the_wrong_chunk_count_is_corruption(byte count, int length, long told)
     {
         var encoder = new SnapshotEncoder(new LogPosition(3, 17));
         var output = new ArrayBufferWriter<byte>();

@@ -14,7 +14,7 @@ public sealed class SnapshotWorkTests
     [InlineData(1, false, false)]
     [InlineData(2, true, false)]
     [InlineData(1, false, true)]
-    public void A_received_snapshot_displaces_the_one_before_only_when_it_is_taken_over(int retained, bool isRoomShort, bool isTaken)
+    public void A_received_snapshot_displaces_the_previous_one_only_when_it_is_installed(int retained, bool isRoomShort, bool isTaken)
     {
         using var leaders = new SimulatedDisk();
         using var sender = new SnapshotFiles(leaders);
@@ -34,7 +34,7 @@ public sealed class SnapshotWorkTests
 
     /// <summary>The peer already has the beginning, so the transfer never reads it (Y4).</summary>
     [Fact]
-    public void A_new_transfer_that_begins_in_the_middle_does_not_send_what_was_damaged_since_the_last()
+    public void A_new_transfer_that_begins_in_the_middle_does_not_send_bytes_corrupted_since_the_last_transfer()
     {
         using var disk = new SimulatedDisk();
         using var files = new SnapshotFiles(disk);

@@ -17,7 +17,7 @@ public sealed class StateWithoutDigestTests
     [InlineData(3000, true, true)]
     [InlineData(5000, true, false)]
     [InlineData(5000, false, true)]
-    public void A_flipped_bit_is_put_right_in_a_short_chunk_only(int length, bool isFlipped, bool isLoaded)
+    public void A_flipped_bit_is_repaired_only_in_a_short_chunk(int length, bool isFlipped, bool isLoaded)
     {
         using var disk = new SimulatedDisk();
         using var files = new SnapshotFiles(disk);

@@ -38,7 +38,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void As_many_snapshots_are_kept_as_before_whether_it_is_taken_over_or_not(bool isTaken)
+    public void The_number_of_retained_snapshots_is_the_same_whether_a_received_one_is_installed_or_not(bool isTaken)
     {
         SnapshotId sent = Receive();
         Decide(sent, isTaken);
@@ -50,7 +50,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Damage_to_the_own_snapshot_is_told_and_that_is_set_aside_only_when_the_other_is_taken_over(bool isFoundBefore, bool isTaken)
+    public void A_corrupted_own_snapshot_is_reported_and_is_set_aside_only_when_the_received_one_is_installed(bool isFoundBefore, bool isTaken)
     {
         _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
         List<SnapshotId> told = isFoundBefore ? Scrub() : [];
@@ -62,7 +62,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_snapshot_that_finds_no_room_for_another_name_stays_and_ends_nothing()
+    public void A_corrupted_snapshot_that_cannot_be_renamed_on_a_full_disk_stays_and_causes_no_failure()
     {
         _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
         Assert.Equal([_own], Scrub());
@@ -75,7 +75,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
 
     /// <summary>The node commits the same entries under another leader, and its save overtakes the removal, which is queued after other requests.</summary>
     [Fact]
-    public void The_removal_of_a_refused_snapshot_spares_the_own_one_of_the_same_position()
+    public void Removing_a_rejected_snapshot_spares_the_own_snapshot_at_the_same_position()
     {
         SnapshotId sent = Receive();
         for (int i = 0; i < 100; i++) _work.Add(new SnapshotRequest.Read(new NodeId(2), 1, _own, 0, 0));
@@ -85,7 +85,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void The_removal_of_a_refused_snapshot_spares_a_later_one_of_the_same_position()
+    public void Removing_a_rejected_snapshot_spares_a_later_one_at_the_same_position()
     {
         var first = Assert.IsType<SnapshotResult.Received>(Do(WithoutData() with { MayLackData = true }));
         first.Restore.Dispose();
@@ -123,7 +123,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
 
     /// <summary>Startup uses the newest snapshot that has its final name, which would turn the node into a witness.</summary>
     [Fact]
-    public void A_snapshot_without_data_gets_no_name_on_a_node_that_has_not_agreed()
+    public void A_snapshot_without_data_is_not_stored_on_a_node_that_has_not_agreed_to_be_a_witness()
     {
         IReadOnlyList<string> before = _disk.Shown();
         SnapshotResult? result = Do(WithoutData());

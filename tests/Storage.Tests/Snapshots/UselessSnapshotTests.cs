@@ -18,7 +18,7 @@ public sealed class UselessSnapshotTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void It_is_refused_with_its_reason_and_leaves_nothing_behind(bool isInHeader)
+    public void A_snapshot_of_a_newer_feature_level_is_rejected_with_the_reason_and_leaves_no_files(bool isInHeader)
     {
         var sent = new ArrayBufferWriter<byte>();
         var encoder = new SnapshotEncoder(new LogPosition(3, 100), isInHeader ? Newer : FeatureLevel.First);

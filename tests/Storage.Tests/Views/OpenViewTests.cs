@@ -17,14 +17,14 @@ public sealed class OpenViewTests
     [Theory]
     [InlineData(4)]
     [InlineData(TreeNode.Capacity)]
-    public void In_memory_each_open_view_reads_what_the_model_had(int nodeSlots) =>
+    public void In_memory_each_open_view_reads_the_state_that_the_model_had_when_it_was_opened(int nodeSlots) =>
         Seeds.Check(3, random => new ViewProperty(new KeyValueStore(pieceBytes: 4096, new NodeFill(nodeSlots)), random).Check());
 
     [Theory]
     [InlineData(4, 0)]
     [InlineData(8, 40_000)]
     [InlineData(TreeNode.Capacity, 0)]
-    public void In_pages_each_open_view_reads_what_the_model_had(int nodeSlots, int cacheBytes) => Seeds.ForEach(3, seed =>
+    public void In_pages_each_open_view_reads_the_state_that_the_model_had_when_it_was_opened(int nodeSlots, int cacheBytes) => Seeds.ForEach(3, seed =>
     {
         using var pages = new PagedDriver(Tiny with { Fill = new NodeFill(nodeSlots), CacheBytes = cacheBytes });
         var pace = new DeterministicRandom(~seed);
@@ -43,7 +43,7 @@ public sealed class OpenViewTests
     });
 
     [Fact]
-    public void A_value_that_dies_before_its_page_is_written_stays_for_its_view_and_leaves_the_newest_state()
+    public void A_value_overwritten_before_its_page_is_written_stays_readable_in_its_view_and_leaves_the_newest_state()
     {
         using var pages = new PagedDriver(Tiny);
         Apply(pages.Store, Put("neighbour", 'n'));
@@ -57,7 +57,7 @@ public sealed class OpenViewTests
     }
 
     [Fact]
-    public void A_view_that_keeps_too_many_pages_is_revoked_and_its_pages_go()
+    public void A_view_that_retains_too_many_pages_is_revoked_and_its_pages_are_deleted()
     {
         using var pages = new PagedDriver(Tiny);
         string[] keys = [.. Enumerable.Range(0, 200).Select(key => $"k{key}")];

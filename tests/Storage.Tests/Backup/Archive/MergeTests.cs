@@ -27,7 +27,7 @@ public sealed class MergeTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public void A_day_never_needs_more_than_some_dozen_files_and_keeps_every_entry_and_time()
+    public void One_day_never_needs_more_than_60_files_and_keeps_every_entry_and_time()
     {
         int filesMax = 0;
         for (int run = 0; run < 86_400 / RunEntries; run++)
@@ -65,7 +65,7 @@ public sealed class MergeTests : IDisposable
     [InlineData(Fault.NoReading, 0)]
     [InlineData(Fault.NoDeleting, 1)]
     [InlineData(Fault.ChangesMergedFiles, 0)]
-    public void Where_merging_fails_every_run_stays_and_it_catches_up_afterwards(Fault fault, int mergedFiles)
+    public void A_failed_merge_keeps_every_run_and_merging_catches_up_afterwards(Fault fault, int mergedFiles)
     {
         _place.Fault = fault;
         Write(runs: 400);
@@ -94,7 +94,7 @@ public sealed class MergeTests : IDisposable
     }
 
     [Fact]
-    public void A_week_costs_few_listing_calls_a_day_whether_it_is_merged_or_not()
+    public void A_week_of_files_needs_few_listing_calls_per_day_whether_merged_or_not()
     {
         Assert.InRange(CallsADay(files: 7 * 60), 1, 50);
         Assert.InRange(CallsADay(files: 8 * 17_280), 1, 500);

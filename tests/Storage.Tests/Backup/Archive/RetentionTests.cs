@@ -14,7 +14,7 @@ public sealed class RetentionTests
     private static readonly ArchiveHistory Older = new(1, 1, 1), Own = new(1, 2, 2);
 
     [Fact]
-    public void Every_point_of_the_period_and_the_last_point_stay_even_if_the_deletion_is_interrupted()
+    public void Every_point_in_the_retention_period_and_the_last_point_are_kept_even_if_the_deletion_is_interrupted()
     {
         int deleted = 0;
         for (int seed = 0; seed < 500; seed++)
@@ -39,14 +39,14 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void The_state_of_an_idle_cluster_stays_while_a_new_backup_is_ahead_of_its_runs()
+    public void The_backup_of_an_idle_cluster_is_kept_while_a_new_backup_is_ahead_of_its_runs()
     {
         List<string> names = [ArchiveFile.Full(Own, At(1)).Name, ArchiveFile.Full(Own, At(1000)).Name];
         Assert.Empty(FindExpired(names, At(1001), TimeSpan.FromDays(1)));
     }
 
     [Fact]
-    public void The_first_backup_of_each_of_the_last_months_stays_without_its_log_and_the_leader_goes_on_from_the_newest()
+    public void The_first_backup_of_each_recent_month_is_kept_without_its_log_and_the_leader_continues_from_the_newest()
     {
         const int Day = 24;
         var archive = new Listing([]);
@@ -84,14 +84,14 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Older_histories_stay_until_the_present_one_has_a_full_backup()
+    public void Older_lineages_are_kept_until_the_current_one_has_a_full_backup()
     {
         List<string> names = [.. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal))];
         Assert.Empty(FindExpired(names, At(1000), TimeSpan.FromDays(1)));
     }
 
     [Fact]
-    public void An_unfinished_upload_goes_when_a_later_backup_is_whole_and_files_of_other_names_stay()
+    public void An_unfinished_upload_is_deleted_once_a_later_backup_is_complete_and_unrelated_files_are_kept()
     {
         string[] partial = [.. new[] { 5, 20 }.Select(index => $"{ArchiveFile.Full(Own, At(index)).Name}{ArchiveFile.PartialMark}x")];
         List<string> names = [ArchiveFile.Full(Own, At(10)).Name, .. partial, $"{Own.Folder}/notes.txt", $"{ArchiveFile.Full(Own, At(1)).Name}.copy"];
@@ -99,7 +99,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void A_date_that_has_stepped_back_does_not_make_an_older_history_the_last()
+    public void A_clock_that_has_stepped_back_does_not_make_an_older_lineage_the_latest()
     {
         ArchivePoint wronglyDated = At(5) with { DateMs = At(900).DateMs }, later = At(50) with { Position = new LogPosition(2, 50) };
         ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, wronglyDated).Name, ArchiveFile.Full(Own with { Number = 3 }, later).Name]);
@@ -108,7 +108,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void A_clock_that_was_briefly_years_ahead_leaves_later_times_exact_and_gives_none_beyond_the_end()
+    public void A_clock_that_was_briefly_years_ahead_keeps_later_times_exact_and_allows_no_restore_point_beyond_the_end()
     {
         long[] dates = [At(2).DateMs, At(90_000).DateMs, At(4).DateMs, At(5).DateMs];
         List<Entry> entries = [.. dates.Select((dateMs, i) => new Entry(At(i + 2).Position, EntryKind.Noop, EntryDate.Append([], dateMs), new(At(i + 2).Time, FeatureLevel.Fourth)))];

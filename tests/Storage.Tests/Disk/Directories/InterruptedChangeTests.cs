@@ -32,7 +32,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void A_start_finds_the_old_files_or_the_new_ones_or_is_refused_and_the_command_can_be_run_again(string command, DiskFaultKind kind)
+    public void Startup_finds_the_old_files_or_the_new_ones_or_is_rejected_and_the_command_can_be_retried(string command, DiskFaultKind kind)
     {
         ChangeKind change = Enum.Parse<ChangeKind>(command);
         string before = Contents(Prepare(change));
@@ -84,7 +84,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
     [Theory]
     [InlineData("Restore")]
     [InlineData("Recover")]
-    public void A_change_that_does_not_fit_leaves_the_directory_as_it_was(string command)
+    public void A_change_that_does_not_fit_on_the_disk_leaves_the_directory_unchanged(string command)
     {
         ChangeKind change = Enum.Parse<ChangeKind>(command);
         SimulatedDisk disk = Prepare(change);
@@ -98,7 +98,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
     [InlineData("snapshot-000000000000000a-0000000000000003-0000000000001000-0badcafe.part")]
     [InlineData("snapshot-new")]
     [InlineData("values.scratch")]
-    public void What_an_unmarked_restore_of_an_earlier_release_has_left_is_unfinished_and_is_restored_over(string leftover)
+    public void Leftovers_of_an_unmarked_restore_by_an_earlier_release_count_as_unfinished_and_a_restore_replaces_them(string leftover)
     {
         SimulatedDisk disk = DiskWith([leftover]);
         Assert.Equal(ChangeKind.Restore, DirectoryChange.FindUnfinished(disk));
@@ -111,7 +111,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_restore_spares_a_node_that_an_earlier_release_has_run_beside_the_mark()
+    public void A_restore_does_not_overwrite_a_node_that_an_earlier_release_ran_despite_the_unfinished_restore_marker()
     {
         string[] files = ["identity", "unfinished-restore", "wal-0000000000000001.log"];
         SimulatedDisk disk = DiskWith(files);

@@ -38,7 +38,7 @@ public sealed class IdentityFileTests : IDisposable
     [InlineData(28, 0, true)]
     [InlineData(28, 255, true)]
     [InlineData(28, 256, false)]
-    public void A_copy_with_a_right_checksum_needs_the_magic_and_a_possible_length_too(int offset, int value, bool isRead)
+    public void A_copy_with_a_correct_checksum_also_needs_the_magic_and_a_valid_length(int offset, int value, bool isRead)
     {
         byte[] bytes = BytesOf(Sample);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(offset), value);
@@ -47,7 +47,7 @@ public sealed class IdentityFileTests : IDisposable
     }
 
     [Fact]
-    public void A_new_file_gets_its_name_when_both_copies_are_durable()
+    public void A_new_file_is_renamed_only_after_both_copies_are_durable()
     {
         _disk.Create("identity.new").Dispose();
         var journal = new DiskJournal(_disk);
@@ -58,7 +58,7 @@ public sealed class IdentityFileTests : IDisposable
     }
 
     [Fact]
-    public void A_later_start_syncs_what_it_found_and_each_copy_and_then_gives_the_name_again()
+    public void A_later_startup_syncs_the_existing_file_and_each_copy_and_then_renames_the_file_away_and_back()
     {
         Begin(hasLog: false);
         var journal = new DiskJournal(_disk);
@@ -69,7 +69,7 @@ public sealed class IdentityFileTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void The_newer_copy_counts_and_is_overwritten_last(int newer)
+    public void The_newer_copy_wins_and_is_overwritten_last(int newer)
     {
         Begin(hasLog: false);
         _disk.Poke(Name, newer * IdentityRecord.Bytes, BytesOf(Sample));
@@ -80,7 +80,7 @@ public sealed class IdentityFileTests : IDisposable
     }
 
     [Fact]
-    public void The_file_under_its_own_name_counts_before_one_between_two_names()
+    public void The_file_with_the_final_name_takes_precedence_over_one_between_two_renames()
     {
         Begin(hasLog: false);
         _disk.Create("identity.again").Dispose();
@@ -88,7 +88,7 @@ public sealed class IdentityFileTests : IDisposable
     }
 
     [Fact]
-    public void Copies_of_two_directories_stand_for_no_log_and_still_name_their_node()
+    public void Copies_from_two_directories_are_corruption_if_there_is_a_log_and_still_identify_their_node()
     {
         Begin(hasLog: false);
         _disk.Poke(Name, 0, BytesOf(Sample with { Identity = new NodeIdentity(8) }));
@@ -101,7 +101,7 @@ public sealed class IdentityFileTests : IDisposable
     [InlineData(false, 400U, "")]
     [InlineData(false, 500U, Overwritten)]
     [InlineData(true, 400U, Overwritten)]
-    public void An_opened_log_is_written_down_where_that_is_news(bool isNewLife, uint protectsMs, string changes)
+    public void Opening_the_log_updates_the_identity_file_only_if_something_has_changed(bool isNewLife, uint protectsMs, string changes)
     {
         Begin(hasLog: false);
         DirectoryIdentity.OnLogOpened(_disk, 400);
@@ -114,7 +114,7 @@ public sealed class IdentityFileTests : IDisposable
     }
 
     [Fact]
-    public void Missing_arguments_are_refused()
+    public void Null_arguments_are_rejected()
     {
         Assert.Throws<ArgumentNullException>(() => DirectoryIdentity.Begin(null!, Owner, hasLog: false, () => 7, 1));
         Assert.Throws<ArgumentNullException>(() => DirectoryIdentity.Begin(_disk, Owner, hasLog: false, null!, 1));

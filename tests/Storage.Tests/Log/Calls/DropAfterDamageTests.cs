@@ -11,7 +11,7 @@ public sealed class DropAfterDamageTests : IDisposable
 
     /// <summary>Otherwise a node that also loses that snapshot starts empty, and considers its log complete (K2).</summary>
     [Fact]
-    public void A_log_that_was_emptied_for_a_snapshot_still_says_so_after_the_scrub_has_dropped_that_segment()
+    public void A_log_that_was_emptied_for_a_snapshot_still_records_that_after_the_scrub_drops_the_segment()
     {
         _bench.Begin(10);
         _bench.Commit(new PersistBatch { TruncateFrom = 1, RestartsBehind = 20 });
@@ -23,7 +23,7 @@ public sealed class DropAfterDamageTests : IDisposable
 
     /// <summary>Only the gap explains why the entries after it are not part of the log.</summary>
     [Fact]
-    public void A_segment_with_a_gap_stays_as_long_as_the_one_in_which_the_recovery_has_ended()
+    public void A_segment_with_a_gap_is_kept_as_long_as_the_segment_in_which_the_recovery_ended()
     {
         _bench.BeginWithGap(100, lost: 3);
         _bench.Commit(new PersistBatch { Recovery = RecoveryReason.None });

@@ -11,7 +11,7 @@ public sealed class DropTests : IDisposable
     private readonly LogBench _bench = new();
 
     [Fact]
-    public void The_note_of_a_drop_is_durable_before_a_segment_goes_and_a_spare_goes_when_room_is_asked_for()
+    public void The_drop_record_is_durable_before_a_segment_is_removed_and_a_spare_is_deleted_when_space_is_requested()
     {
         _bench.Begin(40);
         var journal = new DiskJournal(_bench.Disk);
@@ -25,7 +25,7 @@ public sealed class DropTests : IDisposable
     [InlineData("vote")]
     [InlineData("opening")]
     [InlineData("recovery")]
-    public void A_segment_stays_for_its_last_entry_and_no_longer(string then)
+    public void A_segment_is_kept_exactly_as_long_as_its_last_entry_is_needed(string then)
     {
         _bench.Begin(32);
         _bench.Commit(new PersistBatch { HardState = new HardState(2, default) });
@@ -42,7 +42,7 @@ public sealed class DropTests : IDisposable
     [InlineData(32, 11, "2")]
     [InlineData(33, 10, "1 2")]
     [InlineData(33, 11, "2")]
-    public void Entries_that_were_cut_keep_no_segment(int entries, long dropBefore, string left)
+    public void Truncated_entries_do_not_keep_a_segment_from_being_dropped(int entries, long dropBefore, string left)
     {
         _bench.Begin(entries);
         _bench.Commit(new PersistBatch { TruncateFrom = 11 });
@@ -52,7 +52,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void The_same_drop_again_takes_a_segment_that_has_been_closed_since()
+    public void Repeating_a_drop_removes_a_segment_that_was_closed_in_the_meantime()
     {
         _bench.Begin(32);
         _bench.Log.DropBefore(33);
@@ -69,7 +69,7 @@ public sealed class DropTests : IDisposable
     [InlineData(8568, 3, 9216, "1")]
     [InlineData(8568, 2, 9217, "1")]
     [InlineData(8560, 3, 9217, "1")]
-    public void The_open_segment_goes_if_it_is_long_and_not_needed_and_room_is_short_but_enough(int payloadBytes, long dropBefore, long free, string left)
+    public void The_open_segment_is_dropped_if_it_is_large_and_not_needed_and_free_space_is_low_but_sufficient(int payloadBytes, long dropBefore, long free, string left)
     {
         _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
         _bench.Open();
@@ -81,7 +81,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void Entries_in_the_batch_of_a_drop_that_takes_the_open_segment_go_to_its_successor()
+    public void Entries_in_the_same_batch_as_a_drop_of_the_open_segment_go_to_the_next_segment()
     {
         _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
         _bench.Open();
@@ -102,7 +102,7 @@ public sealed class DropTests : IDisposable
     [InlineData(150, 150, 4096, null)]
     [InlineData(160, 160, 4096, null)]
     [InlineData(160, 161, 4096, "7")]
-    public void The_segment_with_a_fill_is_closed_early_if_nothing_is_needed_and_its_successor_fits(int entries, long dropBefore, long free, string? left)
+    public void The_segment_with_a_repair_is_closed_early_if_no_entry_is_needed_and_the_next_segment_fits(int entries, long dropBefore, long free, string? left)
     {
         _bench.BeginWithFill(entries, lost: 2);
         _bench.Log.DropBefore(dropBefore);
@@ -118,7 +118,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void A_spare_is_room_enough_for_the_successor_of_the_segment_with_a_fill()
+    public void A_spare_segment_provides_enough_space_to_close_the_segment_with_a_repair()
     {
         _bench.BeginWithFill(150, lost: 40);
         _bench.Log.DropBefore(151);
@@ -145,7 +145,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void No_segment_is_closed_early_in_a_log_that_rests_on_no_snapshot()
+    public void No_segment_is_closed_early_in_a_log_that_is_not_based_on_a_snapshot()
     {
         _bench.BeginWithFill(150, lost: 2);
         _bench.Commit(new PersistBatch { TruncateFrom = 1 });
@@ -163,7 +163,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void Once_the_held_segments_are_gone_others_wait_for_a_drop_again()
+    public void After_the_held_back_segments_are_dropped_later_segments_wait_for_a_drop_again()
     {
         _bench.Options = LogHarness.Tiny with { RecycledSegmentsMax = 0 };
         _bench.BeginWithFill(150, lost: 2);
@@ -175,7 +175,7 @@ public sealed class DropTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_whose_note_found_no_room_has_not_happened_and_is_written_when_it_comes_again()
+    public void A_drop_whose_record_does_not_fit_on_the_disk_has_no_effect_and_is_written_when_retried()
     {
         _bench.Begin(10);
         DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.Full);

@@ -47,7 +47,7 @@ public sealed class InterruptedOpeningTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void The_next_opening_finds_what_an_interrupted_one_had_found(string finding, bool isSegmentFull)
+    public void The_next_Open_finds_the_same_problem_as_an_interrupted_one(string finding, bool isSegmentFull)
     {
         using LogBench undisturbed = Prepare(finding, isSegmentFull);
         long operation = undisturbed.Disk.OperationCount;

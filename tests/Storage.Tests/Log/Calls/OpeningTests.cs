@@ -22,7 +22,7 @@ public sealed class OpeningTests : IDisposable
     private SimulatedDisk Disk => _bench.Disk;
 
     [Fact]
-    public void A_log_is_opened_once_and_before_it_is_used()
+    public void A_log_must_be_opened_exactly_once_before_use()
     {
         using var log = new WriteAheadLog(Disk, LogHarness.Tiny);
         Assert.Throws<InvariantViolationException>(log.Sync);
@@ -33,7 +33,7 @@ public sealed class OpeningTests : IDisposable
     [Theory]
     [InlineData(Leftover)]
     [InlineData(UnsyncedLossMarker.Name)]
-    public void A_first_opening_removes_durably_what_is_left_of_an_earlier_log(string name)
+    public void The_first_Open_durably_removes_leftovers_of_an_earlier_log(string name)
     {
         Disk.Create(name).Dispose();
         Disk.SyncDirectory();
@@ -45,14 +45,14 @@ public sealed class OpeningTests : IDisposable
     [Theory]
     [InlineData(1, 0)]
     [InlineData(0, 600)]
-    public void A_copy_that_knows_of_a_term_or_of_a_record_is_refused_without_a_segment(long term, long reach)
+    public void A_hard_state_file_with_a_term_or_a_log_address_is_rejected_if_there_is_no_segment(long term, long reach)
     {
         using (var copy = new HardStateFile(Disk)) copy.Open(new HardState(term, default), LogCompleteness.Whole, reach == 0 ? default : new LogAddress(1, reach));
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 
     [Fact]
-    public void No_new_log_begins_beside_an_empty_copy_where_the_directory_has_had_one()
+    public void No_new_log_is_created_next_to_an_empty_hard_state_file_if_the_directory_has_had_a_log()
     {
         Disk.Create(HardStateFile.Name).Dispose();
         _bench.Options = LogHarness.Tiny with { Life = 2, LifeKnown = 1 };
@@ -61,7 +61,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void A_log_whose_only_vote_reads_as_zeros_is_refused_without_its_copy()
+    public void A_log_whose_only_vote_reads_as_zeros_is_rejected_without_its_hard_state_file()
     {
         _bench.Open();
         _bench.Commit(new PersistBatch { HardState = new HardState(1, new NodeId(2)) });
@@ -71,7 +71,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void A_first_opening_that_loses_power_leaves_no_segment_without_the_copy()
+    public void A_power_loss_during_the_first_Open_leaves_no_segment_without_the_hard_state_file()
     {
         for (ulong seed = 0; seed < 400; seed++)
         {
@@ -89,7 +89,7 @@ public sealed class OpeningTests : IDisposable
     [Theory]
     [InlineData(512)]
     [InlineData(1024)]
-    public void A_log_whose_copy_is_damaged_recovers_wherever_its_opening_ends(int damagedBytes)
+    public void A_log_with_a_corrupted_hard_state_file_enters_recovery_wherever_Open_is_interrupted(int damagedBytes)
     {
         for (int changes = 0; ; changes++)
         {
@@ -107,7 +107,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void A_log_that_has_lost_all_its_records_is_not_new_and_neither_place_of_the_copy_says_the_old_end()
+    public void A_log_that_has_lost_all_its_records_is_not_new_and_neither_hard_state_copy_keeps_the_old_end()
     {
         _bench.Begin(10);
         Disk.Poke(First, SegmentHeader.Bytes, new byte[880]);
@@ -133,7 +133,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(7, 7, false)]
     [InlineData(7, 0, false)]
     [InlineData(0, 8, false)]
-    public void Only_the_log_of_another_known_directory_is_refused_and_before_any_file_is_renamed(ulong writer, ulong reader, bool isRefused)
+    public void Only_the_log_of_another_known_directory_is_rejected_and_before_any_file_is_renamed(ulong writer, ulong reader, bool isRefused)
     {
         _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(writer) };
         _bench.Begin(1);
@@ -148,7 +148,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(1U, RecoveryReason.Superseded)]
     [InlineData(4U, RecoveryReason.Superseded)]
     [InlineData(5U, RecoveryReason.None)]
-    public void Only_a_log_that_names_an_earlier_life_is_an_older_image(uint life, RecoveryReason expected)
+    public void Only_a_log_that_names_an_earlier_incarnation_is_a_stale_copy(uint life, RecoveryReason expected)
     {
         _bench.Options = LogHarness.Tiny with { Life = life };
         _bench.Begin(1);
@@ -162,7 +162,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(1U, 4, 2U, 5, 1U, "HardState")]
     [InlineData(0U, 5, 2U, 5, 2U, "HardState Life HardState")]
     [InlineData(1U, 6, 2U, 6, 2U, "HardState Life HardState")]
-    public void The_newer_vote_of_log_and_copy_counts_and_both_say_it_from_then_on(
+    public void The_newer_vote_of_the_log_and_the_hard_state_file_wins_and_is_then_stored_in_both(
         uint inLog, long termInCopy, uint inCopy, long term, uint votedFor, string notes)
     {
         _bench.Open();
@@ -175,7 +175,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void Two_votes_of_one_term_are_refused()
+    public void Two_votes_in_one_term_are_rejected()
     {
         _bench.Open();
         _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(1)) });
@@ -185,7 +185,7 @@ public sealed class OpeningTests : IDisposable
 
     /// <summary>The records that Open writes do not fit in the segment, so a new segment begins before the log contains the vote (E1).</summary>
     [Fact]
-    public void The_copy_keeps_a_newer_vote_at_every_moment_of_an_opening()
+    public void The_hard_state_file_keeps_a_newer_vote_at_every_moment_during_Open()
     {
         var vote = new HardState(6, new NodeId(2));
         _bench.Open();
@@ -202,7 +202,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void What_is_found_is_durable_in_content_and_name_before_the_copy_says_so()
+    public void Recovered_data_and_file_names_are_durable_before_the_hard_state_file_records_them()
     {
         _bench.Begin(2);
         Disk.Poke(First, 900, [0xA7]);
@@ -220,7 +220,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(1)]
     [InlineData(65_535)]
     [InlineData(65_536)]
-    public void Nothing_but_zeros_is_behind_the_end(int distance)
+    public void Open_zeroes_everything_after_the_end_of_the_log(int distance)
     {
         _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 17, ZeroAheadBytes = 1 << 17 };
         _bench.Begin(1);
@@ -234,7 +234,7 @@ public sealed class OpeningTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_is_put_right_in_a_closed_segment_is_durable(bool isHeader)
+    public void A_repair_in_a_closed_segment_is_durable(bool isHeader)
     {
         _bench.Begin(70);
         if (isHeader) Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
@@ -245,7 +245,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void Memory_first_the_new_life_is_durable_in_log_and_copy_before_the_opening_returns()
+    public void With_MemFirst_the_new_incarnation_is_durable_in_the_log_and_the_hard_state_file_before_Open_returns()
     {
         _bench.Begin(1);
         _bench.Options = LogBench.MemoryFirst(boot: 1);
@@ -255,7 +255,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void A_torn_end_is_no_damage_to_a_reader_of_a_log_without_its_copy()
+    public void A_torn_tail_is_not_corruption_for_a_reader_of_a_log_without_its_hard_state_file()
     {
         _bench.Begin(1);
         Disk.Poke(First, 600, [0xA7, 0xA7, 0xA7]);
@@ -269,7 +269,7 @@ public sealed class OpeningTests : IDisposable
     [InlineData(7, 0, 7)]
     [InlineData(99, 0, 10)]
     [InlineData(99, 21, 20)]
-    public void No_more_is_committed_than_the_log_holds_or_has_given_to_a_snapshot(long inCopy, long droppedBefore, long committed)
+    public void The_commit_index_is_limited_to_the_entries_in_the_log_or_dropped_for_a_snapshot(long inCopy, long droppedBefore, long committed)
     {
         _bench.Begin(10);
         _bench.Log.DropBefore(droppedBefore);
@@ -278,7 +278,7 @@ public sealed class OpeningTests : IDisposable
     }
 
     [Fact]
-    public void Damage_that_a_snapshot_covers_needs_no_recovery_and_leaves_unknown_what_is_committed()
+    public void Corruption_that_a_snapshot_covers_needs_no_recovery_and_makes_the_commit_index_unknown()
     {
         _bench.Begin(10);
         _bench.ChangeCopy(committed: 9);
@@ -289,7 +289,7 @@ public sealed class OpeningTests : IDisposable
 
     /// <summary>The corrupted region is already marked and the vote is certain, so Open has no other reason to write.</summary>
     [Fact]
-    public void Damage_that_took_nothing_needed_is_closed_by_the_opening_that_finds_it()
+    public void Corruption_that_destroyed_no_needed_data_is_resolved_by_the_Open_that_finds_it()
     {
         using var segments = new ScriptedSegments("1:1 term=1! 1:2 term=1 @");
         using (var copy = new HardStateFile(segments.Disk)) copy.Open(new HardState(1, default), LogCompleteness.Whole, segments.End);
@@ -301,7 +301,7 @@ public sealed class OpeningTests : IDisposable
 
     /// <summary>Only a recovering log may lack a segment without having a drop record for it.</summary>
     [Fact]
-    public void A_lost_note_of_a_drop_is_written_again_so_that_the_log_still_opens_after_its_recovery()
+    public void A_lost_drop_record_is_written_again_so_that_the_log_still_opens_after_its_recovery()
     {
         _bench.Open();
         _bench.Commit(new PersistBatch { Recovery = RecoveryReason.Damaged });

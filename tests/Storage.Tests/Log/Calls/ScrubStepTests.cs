@@ -17,7 +17,7 @@ public sealed class ScrubStepTests : IDisposable
     private readonly LogBench _bench = new();
 
     [Fact]
-    public void A_step_ends_behind_the_record_that_reaches_its_limit()
+    public void A_step_ends_after_the_record_that_reaches_its_limit()
     {
         _bench.Begin(10);
         Assert.Equal(600, _bench.Log.Scrub(600).Bytes);
@@ -28,7 +28,7 @@ public sealed class ScrubStepTests : IDisposable
     }
 
     [Fact]
-    public void Damage_is_reported_once_and_its_entries_are_asked_for_then_and_at_the_end_of_each_pass()
+    public void Corruption_is_reported_once_and_a_drop_of_its_entries_is_requested_then_and_at_the_end_of_each_pass()
     {
         _bench.Begin(100);
         Harm.Garble(_bench.Disk, 40);
@@ -40,7 +40,7 @@ public sealed class ScrubStepTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_segment_whose_entries_are_not_needed_leaves_at_once()
+    public void A_corrupted_segment_whose_entries_are_not_needed_is_dropped_immediately()
     {
         _bench.Begin(10);
         _bench.Log.DropBefore(11);
@@ -53,7 +53,7 @@ public sealed class ScrubStepTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_segment_with_a_gap_leaves_with_the_fills_so_far()
+    public void A_corrupted_segment_with_a_gap_must_be_dropped_together_with_the_repairs_so_far()
     {
         _bench.BeginWithFill(100, lost: 3, recovery: null);
         Harm.Garble(_bench.Disk, 10);
@@ -61,7 +61,7 @@ public sealed class ScrubStepTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_segment_with_a_gap_that_nothing_has_filled_closes_no_other_and_waits()
+    public void A_corrupted_segment_with_an_unrepaired_gap_waits_and_closes_no_other_segment()
     {
         _bench.BeginWithGap(100, lost: 3);
         _bench.Commit(new PersistBatch { HardState = new HardState(2, default) });
@@ -73,7 +73,7 @@ public sealed class ScrubStepTests : IDisposable
     }
 
     [Fact]
-    public void A_record_that_proves_itself_and_is_of_another_chain_is_damage()
+    public void A_record_with_a_valid_checksum_from_another_chain_is_corruption()
     {
         using var other = new LogBench();
         other.Open();
@@ -86,7 +86,7 @@ public sealed class ScrubStepTests : IDisposable
     [Theory]
     [InlineData(20)]
     [InlineData(570)]
-    public void What_is_put_right_is_durable_and_what_finds_no_room_is_left_for_later(int offset)
+    public void A_repair_is_durable_and_is_postponed_while_the_disk_is_full(int offset)
     {
         _bench.Begin(40);
         byte[] before = _bench.Disk.Peek(First);

@@ -17,7 +17,7 @@ public sealed class StandingTests : IDisposable
     [Theory]
     [InlineData(0, "Whole")]
     [InlineData(1, "WholeInMemory")]
-    public void A_sound_log_is_whole_durably_from_each_opening_on(long boot, string standing)
+    public void Each_Open_durably_marks_an_intact_log_as_complete(long boot, string standing)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
@@ -39,7 +39,7 @@ public sealed class StandingTests : IDisposable
     [InlineData(1, "WholeInMemory", 2, false, "Incomplete")]
     [InlineData(1, "MayBeFilledInMemory", 1, false, "MayBeFilledInMemory")]
     [InlineData(1, "MayBeFilledInMemory", 2, false, "Incomplete")]
-    public void Peers_may_fill_a_gap_only_where_nothing_else_can_be_missing(long boot, string before, long nextBoot, bool hasFailed, string after)
+    public void Peers_may_repair_a_gap_only_if_nothing_else_can_be_missing(long boot, string before, long nextBoot, bool hasFailed, string after)
     {
         Damage(boot, before);
         if (hasFailed) new UnsyncedLossMarker(_bench.Disk, null).Write();
@@ -56,7 +56,7 @@ public sealed class StandingTests : IDisposable
     [InlineData(0, "WholeInMemory", 0, RecoveryReason.Damaged)]
     [InlineData(1, "WholeInMemory", 1, RecoveryReason.None)]
     [InlineData(1, "WholeInMemory", 2, RecoveryReason.UnsyncedLost)]
-    public void A_snapshot_makes_up_for_damage_only_where_the_log_lacked_nothing_before(long boot, string before, long nextBoot, RecoveryReason expected)
+    public void A_snapshot_compensates_for_corruption_only_if_the_log_was_complete_before(long boot, string before, long nextBoot, RecoveryReason expected)
     {
         Damage(boot, before);
         _bench.Options = LogBench.MemoryFirst(nextBoot);
@@ -64,7 +64,7 @@ public sealed class StandingTests : IDisposable
     }
 
     [Fact]
-    public void A_recovering_log_writes_a_note_for_new_damage_and_none_for_what_it_knows()
+    public void A_recovering_log_writes_a_lost_record_for_new_corruption_but_not_for_known_corruption()
     {
         _bench.BeginWithGap(10, lost: 3);
         _bench.Open();
@@ -75,7 +75,7 @@ public sealed class StandingTests : IDisposable
     }
 
     [Fact]
-    public void A_recovering_log_writes_down_that_a_snapshot_has_come_to_cover_its_gap()
+    public void A_recovering_log_records_that_a_snapshot_now_covers_its_gap()
     {
         _bench.BeginWithGap(10, lost: 3);
         _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
@@ -88,7 +88,7 @@ public sealed class StandingTests : IDisposable
     [InlineData("cut", true)]
     [InlineData("vote", false)]
     [InlineData("fill and entry", false)]
-    public void A_gap_is_given_up_durably_before_anything_takes_the_place_of_what_is_behind_it(string write, bool isGivenUp)
+    public void The_repair_of_a_gap_is_durably_abandoned_before_anything_replaces_the_entries_after_it(string write, bool isGivenUp)
     {
         _bench.BeginWithGap(10, lost: 3);
         PersistBatch batch = write switch
@@ -109,7 +109,7 @@ public sealed class StandingTests : IDisposable
     [Theory]
     [InlineData(0, "Whole")]
     [InlineData(1, "WholeInMemory")]
-    public void A_recovery_is_in_the_copy_before_it_is_in_the_log_and_its_end_after_that(long boot, string whole)
+    public void The_hard_state_file_records_the_start_of_a_recovery_before_the_log_does_and_its_end_afterwards(long boot, string whole)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Begin(3);
@@ -132,7 +132,7 @@ public sealed class StandingTests : IDisposable
     [Theory]
     [InlineData("MayBeFilled")]
     [InlineData("Incomplete")]
-    public void Entries_that_were_given_up_behind_a_gap_keep_no_segment(string standing)
+    public void Abandoned_entries_after_a_gap_do_not_keep_a_segment_from_being_dropped(string standing)
     {
         _bench.Begin(100);
         _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
@@ -144,7 +144,7 @@ public sealed class StandingTests : IDisposable
     }
 
     [Fact]
-    public void Peers_do_not_fill_a_gap_behind_which_there_is_nothing()
+    public void Peers_do_not_repair_a_gap_with_no_entries_after_it()
     {
         _bench.Begin(10);
         _bench.Log.Finish();

@@ -20,7 +20,7 @@ public sealed class WritingTests : IDisposable
     [InlineData("recovery", 48)]
     [InlineData("fill", 88)]
     [InlineData("entry", 88)]
-    public void A_batch_goes_into_the_next_segment_if_it_would_take_of_the_room_for_notes(string part, int bytes)
+    public void A_batch_goes_into_the_next_segment_if_it_would_use_the_space_reserved_for_control_records(string part, int bytes)
     {
         foreach (int beyond in new[] { 0, 8 })
         {
@@ -41,7 +41,7 @@ public sealed class WritingTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_full_segment_takes_sixteen_notes(bool isCut)
+    public void A_full_segment_accepts_sixteen_drop_or_truncate_records(bool isCut)
     {
         _bench.Begin(32);
         for (int i = 1; i <= 17; i++)
@@ -52,7 +52,7 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
-    public void A_full_segment_on_a_full_disk_takes_the_word_that_a_recovery_begins()
+    public void A_full_segment_on_a_full_disk_accepts_the_record_that_starts_a_recovery()
     {
         _bench.Begin(32);
         _bench.LeaveFree(0);
@@ -61,7 +61,7 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
-    public void No_segment_is_closed_with_what_a_refused_write_has_left()
+    public void No_segment_is_closed_while_it_contains_the_remains_of_a_rejected_write()
     {
         _bench.Begin(1);
         DiskJournal.Failing(_bench.Disk, "write 1.log", DiskFaultKind.Full, keptBytes: 20);
@@ -83,7 +83,7 @@ public sealed class WritingTests : IDisposable
     [Theory]
     [InlineData((1 << 20) - 8, false)]
     [InlineData(1 << 20, true)]
-    public void The_copy_is_synced_after_each_mebibyte_of_log(int bytes, bool isSynced)
+    public void The_hard_state_file_is_synced_after_each_mebibyte_of_log(int bytes, bool isSynced)
     {
         _bench.Options = LogHarness.Tiny with { SegmentBytes = 2 << 20 };
         _bench.Begin(1);
@@ -92,7 +92,7 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
-    public void A_vote_for_which_the_copy_has_no_room_ends_the_log()
+    public void The_log_fails_if_the_disk_is_too_full_to_store_a_vote_in_the_hard_state_file()
     {
         _bench.Begin(1);
         DiskJournal.Failing(_bench.Disk, "write hard-state", DiskFaultKind.Full);
@@ -104,7 +104,7 @@ public sealed class WritingTests : IDisposable
     [InlineData(0, false, false)]
     [InlineData(1, true, false)]
     [InlineData(1, false, true)]
-    public void A_failure_is_noted_only_if_acknowledged_entries_are_not_synced(long boot, bool isSynced, bool isNoted)
+    public void A_failure_writes_the_loss_marker_only_if_acknowledged_entries_are_not_synced(long boot, bool isSynced, bool isNoted)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
@@ -121,7 +121,7 @@ public sealed class WritingTests : IDisposable
     [InlineData("spare")]
     [InlineData("held back")]
     [InlineData("scrub")]
-    public void A_failure_at_any_change_ends_the_log_and_is_noted_once_at_most(string call)
+    public void A_failure_at_any_disk_change_makes_the_log_unusable_and_writes_the_loss_marker_at_most_once(string call)
     {
         for (int failing = 1; ; failing++)
         {
@@ -147,7 +147,7 @@ public sealed class WritingTests : IDisposable
     [Theory]
     [InlineData("delete 1.old")]
     [InlineData("sync .")]
-    public void A_failure_while_a_spare_makes_room_for_a_write_ends_the_log_and_is_noted(string failing)
+    public void A_failure_while_deleting_a_spare_to_free_space_makes_the_log_unusable_and_writes_the_loss_marker(string failing)
     {
         var note = new CountedNote();
         _bench.Options = LogBench.MemoryFirst(boot: 1) with { MachineNote = note };
@@ -162,7 +162,7 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
-    public void A_failure_at_the_note_of_a_clean_stop_ends_the_log()
+    public void A_failure_while_recording_a_graceful_shutdown_makes_the_log_unusable()
     {
         _bench.Begin(1);
         DiskJournal.Failing(_bench.Disk, "write 1.log", DiskFaultKind.IoError);
@@ -171,7 +171,7 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
-    public void An_inspection_is_told_what_each_record_says()
+    public void An_inspection_reports_the_content_of_each_record()
     {
         _bench.Begin(1);
         _bench.Commit(new PersistBatch { DropBefore = 2, TruncateFrom = 2, Recovery = RecoveryReason.Damaged });

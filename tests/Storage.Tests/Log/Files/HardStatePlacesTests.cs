@@ -28,7 +28,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_reading_keeps_nothing_of_the_one_before()
+    public void A_read_keeps_no_values_from_the_previous_read()
     {
         using var reader = new HardStateFile(_disk);
         Assert.Equal(Vote, reader.Read());
@@ -43,7 +43,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void The_first_write_of_an_opening_is_newer_than_all_that_is_there()
+    public void The_first_write_of_Open_is_newer_than_everything_in_the_file()
     {
         using var next = new HardStateFile(_disk);
         DiskJournal.Failing(_disk, "sync", DiskFaultKind.Full);
@@ -52,7 +52,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_new_copy_that_finds_no_room_leaves_no_file_and_no_handle()
+    public void A_new_file_that_does_not_fit_on_the_disk_leaves_no_file_and_no_handle()
     {
         using var disk = new SimulatedDisk { CapacityBytes = 16 };
         using var copy = new HardStateFile(disk);
@@ -61,7 +61,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void What_the_copy_says_already_is_neither_written_nor_synced()
+    public void Unchanged_values_are_neither_written_nor_synced()
     {
         var journal = new DiskJournal(_disk);
         _copy.Write(Vote, Reach, committed: 9);
@@ -77,7 +77,7 @@ public sealed class HardStatePlacesTests : IDisposable
     [InlineData(3, 600, 10, false)]
     [InlineData(3, 600, 0, false)]
     [InlineData(3, 600, 9, true)]
-    public void Any_one_piece_of_news_is_written_and_again_after_a_refusal(long term, long offset, long committed, bool isIncomplete)
+    public void A_change_of_any_one_value_is_written_and_can_be_retried_after_a_full_disk(long term, long offset, long committed, bool isIncomplete)
     {
         LogCompleteness standing = isIncomplete ? LogCompleteness.Incomplete : LogCompleteness.Whole;
         (HardState vote, LogAddress reach) = (new HardState(term, Vote.VotedFor), new LogAddress(1, offset));
@@ -96,7 +96,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_refused_write_that_has_landed_does_not_hide_a_later_vote()
+    public void A_rejected_write_that_reached_the_disk_does_not_hide_a_later_vote()
     {
         _copy.Write(LogCompleteness.Incomplete);
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: HardStateFile.SlotBytes);
@@ -109,7 +109,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void What_a_refused_write_has_left_is_not_taken_for_damage()
+    public void The_remains_of_a_rejected_write_are_not_mistaken_for_corruption()
     {
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full, keptBytes: 20);
         Assert.Throws<DiskFullException>(() => _copy.Write(Later, Reach));
@@ -119,7 +119,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void The_copy_is_synced_before_it_is_read_again()
+    public void The_file_is_synced_before_it_is_read_again()
     {
         _copy.Write(Later, Reach);
         Assert.False(_copy.Repair());
@@ -127,7 +127,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_write_that_the_device_has_lost_is_put_right()
+    public void A_write_that_the_device_has_lost_is_repaired()
     {
         byte[] before = _disk.Peek(Name);
         _copy.Write(Later, Reach);
@@ -147,7 +147,7 @@ public sealed class HardStatePlacesTests : IDisposable
     [InlineData(512 + 16)]
     [InlineData(768 + 16)]
     [InlineData(768 + 56)]
-    public void One_damaged_half_loses_no_vote_and_is_put_right(int offset)
+    public void One_corrupted_half_loses_no_vote_and_is_repaired(int offset)
     {
         _disk.FlipBit(Name, offset, 2);
         Assert.Equal((Vote, offset / 256 == 1 ? 0 : 9), (Read().Vote, Read().Committed));
@@ -158,7 +158,7 @@ public sealed class HardStatePlacesTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(256)]
-    public void Of_the_halves_of_a_torn_place_the_newer_one_counts(int staleHalf)
+    public void The_newer_half_of_a_torn_slot_wins(int staleHalf)
     {
         byte[] before = _disk.Peek(Name);
         _copy.Write(Later, Reach);
@@ -168,14 +168,14 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_second_half_in_the_place_of_the_first_is_damage()
+    public void A_second_half_at_the_position_of_the_first_is_corruption()
     {
         _disk.Poke(Name, 0, _disk.Peek(Name).AsSpan(256, 256));
         Assert.True(_copy.Repair());
     }
 
     [Fact]
-    public void A_place_with_another_magic_is_not_read_though_its_checksum_is_right()
+    public void A_slot_with_the_wrong_magic_is_not_read_although_its_checksum_is_correct()
     {
         byte[] place = new byte[HardStateFile.SlotBytes];
         _disk.Peek(Name).AsSpan(0, 256).CopyTo(place);
@@ -186,7 +186,7 @@ public sealed class HardStatePlacesTests : IDisposable
     }
 
     [Fact]
-    public void A_sync_that_finds_no_room_is_a_failure_of_the_device()
+    public void A_sync_that_reports_a_full_disk_is_a_device_failure()
     {
         _copy.Write(Later, Reach);
         DiskJournal.Failing(_disk, "sync", DiskFaultKind.Full);

@@ -13,7 +13,7 @@ public sealed class LogBoundsTests
     [InlineData(int.MaxValue + 1L, 0, false)]
     [InlineData(1, -1, false)]
     [InlineData(1, uint.MaxValue + 1L, false)]
-    public void An_address_fits_its_packed_form_or_is_refused(long sequence, long offset, bool fits)
+    public void An_address_fits_its_packed_form_or_is_rejected(long sequence, long offset, bool fits)
     {
         if (fits) Assert.Equal(new LogAddress(sequence, offset), LogAddress.Unpack(LogAddress.At(sequence, offset).Packed));
         else Assert.Throws<InvariantViolationException>(() => LogAddress.At(sequence, offset));
@@ -24,7 +24,7 @@ public sealed class LogBoundsTests
     [InlineData(6, 5, 5, false)]
     [InlineData(5, 5, 4, true)]
     [InlineData(2, 2, 1, true)]
-    public void A_cut_before_the_first_entry_moves_the_beginning_too(long from, long first, long last, bool isEmpty)
+    public void A_truncation_before_the_first_entry_also_moves_the_first_index(long from, long first, long last, bool isEmpty)
     {
         var extent = new LogExtent(5, 9);
         extent.Truncate(from);
@@ -52,7 +52,7 @@ public sealed class LogBoundsTests
     [InlineData(4, 3, 5)]
     [InlineData(5, 3, 5)]
     [InlineData(6, 6, 6)]
-    public void Segments_from_a_gap_to_its_last_fill_leave_together(long sequence, long firstToKeep, long lastToLeave)
+    public void Segments_from_a_gap_to_its_last_repair_are_dropped_together(long sequence, long firstToKeep, long lastToLeave)
     {
         var gaps = new FilledGaps();
         gaps.Open(4);
@@ -64,7 +64,7 @@ public sealed class LogBoundsTests
     }
 
     [Fact]
-    public void Gaps_that_overlap_leave_together()
+    public void Overlapping_gaps_are_dropped_together()
     {
         var gaps = new FilledGaps();
         gaps.Open(2);
@@ -85,7 +85,7 @@ public sealed class LogBoundsTests
     [Theory]
     [InlineData(3, 3)]
     [InlineData(4, 9)]
-    public void An_open_gap_keeps_every_later_segment_until_its_own_is_gone(long firstNeeded, long firstToKeep)
+    public void An_open_gap_keeps_every_later_segment_until_its_own_segment_is_dropped(long firstNeeded, long firstToKeep)
     {
         var gaps = new FilledGaps();
         gaps.Open(3);
@@ -96,7 +96,7 @@ public sealed class LogBoundsTests
     [Theory]
     [InlineData(5, 3)]
     [InlineData(6, 5)]
-    public void A_filled_gap_is_forgotten_with_its_last_segment(long firstNeeded, long firstToKeep)
+    public void A_repaired_gap_is_forgotten_when_its_last_segment_is_dropped(long firstNeeded, long firstToKeep)
     {
         var gaps = new FilledGaps();
         gaps.Open(3);

@@ -17,7 +17,7 @@ public sealed class OpenSegmentTests : IDisposable
         .Create(new SegmentHeader(1, 1, default, 0, 0, default, IsRecycled: false, default));
 
     [Fact]
-    public void Records_leave_the_end_of_a_segment_to_notes_and_an_empty_segment_takes_anything()
+    public void The_end_of_a_segment_is_reserved_for_control_records_and_an_empty_segment_accepts_any_size()
     {
         Assert.Equal((true, true), (_segment.HasRoomFor(99_999), _segment.HasRoomForNote(99_999)));
         _segment.Append(Bytes(488));
@@ -26,7 +26,7 @@ public sealed class OpenSegmentTests : IDisposable
     }
 
     [Fact]
-    public void A_segment_that_one_write_has_made_larger_has_its_room_for_notes_too()
+    public void A_segment_that_one_write_has_enlarged_still_has_space_for_control_records()
     {
         _segment.Append(Bytes(20_000));
         Assert.Equal((true, false), (_segment.HasRoomForNote(768), _segment.HasRoomForNote(769)));
@@ -57,7 +57,7 @@ public sealed class OpenSegmentTests : IDisposable
     }
 
     [Fact]
-    public void A_refused_sync_is_final_also_where_it_was_to_erase_a_refused_write()
+    public void A_failed_sync_is_fatal_even_if_it_was_part_of_erasing_a_rejected_write()
     {
         int count = 0;
         _ = new DiskJournal(_disk, _ => ++count == 2 ? DiskFault.None : new DiskFault(DiskFaultKind.Full));
@@ -65,7 +65,7 @@ public sealed class OpenSegmentTests : IDisposable
     }
 
     [Fact]
-    public void What_a_refused_write_has_left_is_erased_durably_at_once_and_only_once()
+    public void The_remains_of_a_rejected_write_are_erased_durably_immediately_and_only_once()
     {
         int count = 0;
         var journal = new DiskJournal(_disk, _ => ++count == 1 ? new DiskFault(DiskFaultKind.Full, KeptBytes: 50) : DiskFault.None);
@@ -78,7 +78,7 @@ public sealed class OpenSegmentTests : IDisposable
     [Theory]
     [InlineData(true, $"{Erased}, write 1.log", 8)]
     [InlineData(false, $"{Erased}, sync 1.log", 0)]
-    public void What_could_not_be_erased_at_once_is_erased_before_the_next_write_or_sync(bool isAppend, string changes, int written)
+    public void Remains_that_could_not_be_erased_immediately_are_erased_before_the_next_write_or_sync(bool isAppend, string changes, int written)
     {
         int count = 0;
         _disk.Faults = new DiskJournal(_disk, _ => new DiskFault(DiskFaultKind.Full, KeptBytes: ++count == 1 ? 50 : 0));

@@ -15,7 +15,7 @@ public sealed class SegmentFilesTests : IDisposable
     public SegmentFilesTests() => _files = new SegmentFiles(_disk, LogHarness.Tiny);
 
     [Fact]
-    public void A_segment_is_synced_before_it_gets_its_name()
+    public void A_segment_is_synced_before_it_gets_its_final_name()
     {
         var journal = new DiskJournal(_disk);
         Create(1);
@@ -26,7 +26,7 @@ public sealed class SegmentFilesTests : IDisposable
     [InlineData(false, DiskFaultKind.Full, "")]
     [InlineData(false, DiskFaultKind.IoError, "2.new")]
     [InlineData(true, DiskFaultKind.Full, "1.old")]
-    public void A_segment_that_cannot_be_made_is_closed_and_gives_back_new_room_unless_the_device_has_failed(bool hasSpare, DiskFaultKind fault, string left)
+    public void A_segment_that_cannot_be_created_is_closed_and_frees_its_new_space_unless_the_device_has_failed(bool hasSpare, DiskFaultKind fault, string left)
     {
         if (hasSpare) Create(1);
         if (hasSpare) _files.Drop([1]);
@@ -36,7 +36,7 @@ public sealed class SegmentFilesTests : IDisposable
     }
 
     [Fact]
-    public void The_last_of_the_dropped_segments_is_gone_durably_before_the_others_go()
+    public void The_last_dropped_segment_is_removed_durably_before_the_others_are_deleted()
     {
         Create(1, 2, 3, 4);
         var journal = new DiskJournal(_disk);
@@ -50,7 +50,7 @@ public sealed class SegmentFilesTests : IDisposable
     [Theory]
     [InlineData(4 * 4096, "1.old")]
     [InlineData((4 * 4096) - 1, "")]
-    public void A_dropped_segment_is_kept_only_where_four_more_fit(long free, string left)
+    public void A_dropped_segment_is_kept_for_recycling_only_if_four_more_fit(long free, string left)
     {
         Create(1);
         _disk.CapacityBytes = _disk.UsedBytes + free;
@@ -59,7 +59,7 @@ public sealed class SegmentFilesTests : IDisposable
     }
 
     [Fact]
-    public void Segments_that_a_full_directory_has_kept_are_deleted_later_from_the_last_to_the_first()
+    public void Segments_that_could_not_be_removed_on_a_full_disk_are_deleted_later_from_last_to_first()
     {
         Create(1, 2);
         DiskJournal.Failing(_disk, "rename", DiskFaultKind.Full);
@@ -76,7 +76,7 @@ public sealed class SegmentFilesTests : IDisposable
     [InlineData(2, "delete 7.new, delete 1.log")]
     [InlineData(3, "delete 7.new, delete 2.log, sync ., delete 1.log")]
     [InlineData(4, "delete 7.new, delete 3.log, sync ., delete 2.log, delete 1.log")]
-    public void What_an_earlier_process_has_left_goes_in_the_order_of_a_drop(long firstNeeded, string changes)
+    public void Leftovers_of_an_earlier_process_are_deleted_in_the_same_order_as_in_a_drop(long firstNeeded, string changes)
     {
         Create(1, 2, 3, 4);
         _disk.Create(SegmentName.New(7)).Dispose();
@@ -87,7 +87,7 @@ public sealed class SegmentFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_segment_between_two_names_gets_its_name_back_unless_that_is_taken()
+    public void A_segment_between_two_renames_gets_its_name_back_unless_that_name_is_taken()
     {
         Create(1, 2);
         _disk.Rename(SegmentName.Of(2), SegmentName.Again(2));
@@ -102,7 +102,7 @@ public sealed class SegmentFilesTests : IDisposable
     [InlineData("wal-0000000000000001.old", false)]
     [InlineData("wal-0000000000000001.new", false)]
     [InlineData("other", false)]
-    public void Only_a_segment_says_that_there_is_a_log_and_whose_it_is(string name, bool isSegment)
+    public void Only_a_segment_file_shows_that_a_log_exists_and_who_owns_it(string name, bool isSegment)
     {
         Create(1);
         _disk.Rename(SegmentName.Of(1), name);
@@ -110,7 +110,7 @@ public sealed class SegmentFilesTests : IDisposable
     }
 
     [Fact]
-    public void Where_a_segment_does_not_know_its_owner_the_copy_of_the_vote_or_a_later_segment_says_it()
+    public void If_a_segment_has_no_owner_the_hard_state_file_or_a_later_segment_supplies_it()
     {
         using (var copy = new HardStateFile(_disk, new NodeIdentity(8))) copy.Open(default, LogCompleteness.Whole, default);
         Assert.True(WriteAheadLog.IsIn(_disk));
@@ -121,7 +121,7 @@ public sealed class SegmentFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_sync_of_the_directory_that_finds_no_room_is_a_failure_of_the_device()
+    public void A_directory_sync_that_reports_a_full_disk_is_a_device_failure()
     {
         DiskJournal.Failing(_disk, "sync .", DiskFaultKind.Full);
         Assert.IsType<DiskFullException>(Assert.Throws<IOException>(_files.SyncDirectory).InnerException);

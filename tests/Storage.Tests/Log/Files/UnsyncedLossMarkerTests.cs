@@ -14,7 +14,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_machine_has_the_note_until_it_is_durable_on_the_disk(bool hasFailedBefore)
+    public void The_marker_is_kept_in_memory_until_it_is_durable_on_the_disk(bool hasFailedBefore)
     {
         if (hasFailedBefore)
         {
@@ -37,7 +37,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
     }
 
     [Fact]
-    public void A_note_is_removed_durably()
+    public void A_marker_is_removed_durably()
     {
         _note.Write();
         _note.Remove();
@@ -46,7 +46,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
     }
 
     [Fact]
-    public void A_note_that_only_the_machine_has_counts_and_is_removed_without_the_disk()
+    public void A_marker_that_exists_only_in_memory_counts_and_is_removed_without_changing_the_disk()
     {
         _machine.Write();
         Assert.True(_note.IsThere);
@@ -56,7 +56,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
     }
 
     [Fact]
-    public void A_note_that_a_full_directory_keeps_stays_for_the_next_start()
+    public void A_marker_that_cannot_be_deleted_on_a_full_disk_stays_for_the_next_startup()
     {
         _note.Write();
         DiskJournal.Failing(_disk, "delete", DiskFaultKind.Full);

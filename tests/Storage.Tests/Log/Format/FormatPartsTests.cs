@@ -28,7 +28,7 @@ public sealed class FormatPartsTests
     [InlineData("wal-1.log", false, false, false)]
     [InlineData("wal-unsynced-lost", false, false, false)]
     [InlineData("log-000000000000001a.new", false, false, false)]
-    public void Only_the_names_that_the_log_gives_are_its_own(string name, bool isSegment, bool isAgain, bool isLeftover) =>
+    public void Only_file_names_that_the_log_generates_are_recognized_as_its_own(string name, bool isSegment, bool isAgain, bool isLeftover) =>
         Assert.Equal(
             (isSegment, isAgain, isLeftover), (SegmentName.TryParse(name, out _), SegmentName.TryParseAgain(name, out _), SegmentName.IsLeftover(name)));
 
@@ -41,7 +41,7 @@ public sealed class FormatPartsTests
     [InlineData(RecoveryReason.UnsyncedLost, 7, false, false, RecoveryReason.UnsyncedLost)]
     [InlineData(RecoveryReason.Damaged, 6, false, true, RecoveryReason.Damaged)]
     [InlineData(RecoveryReason.Superseded, 6, true, true, RecoveryReason.Superseded)]
-    public void The_next_life_has_the_gravest_reason_to_recover(RecoveryReason before, long bootId, bool isDamaged, bool hasFailed, RecoveryReason next)
+    public void The_next_incarnation_gets_the_most_severe_recovery_reason(RecoveryReason before, long bootId, bool isDamaged, bool hasFailed, RecoveryReason next)
     {
         var options = new WriteAheadLogOptions { AcknowledgesUnsynced = true, BootId = 7 };
         var life = new LogIncarnation(bootId, before);
@@ -50,7 +50,7 @@ public sealed class FormatPartsTests
     }
 
     [Fact]
-    public void Headers_and_padding_keep_nothing_of_what_the_buffer_held()
+    public void Headers_and_padding_contain_none_of_the_previous_bytes_of_the_buffer()
     {
         byte[] clean = new byte[SegmentHeader.Bytes];
         byte[] used = [.. Enumerable.Repeat((byte)0xFF, SegmentHeader.Bytes)];
@@ -63,7 +63,7 @@ public sealed class FormatPartsTests
     }
 
     [Fact]
-    public void Every_bit_of_a_segment_header_is_put_right_and_a_short_one_is_none()
+    public void Any_flipped_bit_in_a_segment_header_is_repaired_and_a_short_header_is_rejected()
     {
         byte[] block = new byte[SegmentHeader.Bytes];
         Header.Write(block);
@@ -87,7 +87,7 @@ public sealed class FormatPartsTests
     [InlineData(1, -1, false)]
     [InlineData(1, RecordHeader.PayloadBytesMax, true)]
     [InlineData(1, RecordHeader.PayloadBytesMax + 1, false)]
-    public void A_record_header_has_a_known_kind_and_a_possible_length(byte kind, int length, bool isHeader)
+    public void A_record_header_needs_a_known_kind_and_a_valid_length(byte kind, int length, bool isHeader)
     {
         byte[] bytes = new byte[RecordHeader.Bytes];
         new RecordHeader(0, 1, 0, (RecordKind)kind, 0, 1, 1, 0).Write(bytes, default, Start);
@@ -104,7 +104,7 @@ public sealed class FormatPartsTests
     [InlineData(8192, 48, 8192)]
     [InlineData(8200, 8200, 10250)]
     [InlineData(8200, 8192, 8192)]
-    public void A_buffer_grows_only_when_it_must_and_shrinks_only_from_above_what_is_kept(long first, long second, int capacity)
+    public void A_buffer_grows_only_when_it_must_and_shrinks_only_from_above_its_retained_size(long first, long second, int capacity)
     {
         var buffer = new RecordBuffer(8192);
         buffer.Begin(Start, 0, Start, first);

@@ -13,7 +13,7 @@ public sealed class DroppedSegmentTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(60)]
-    public void Entries_that_were_cut_do_not_come_back(int later)
+    public void Truncated_entries_do_not_reappear(int later)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))

@@ -18,7 +18,7 @@ public sealed class FilledGapTests
 
     /// <summary>After a truncation, entry 7 of term 2 replaced entries 7 to 12 of term 1. Its record is corrupted, and so is that of entry 6.</summary>
     [Fact]
-    public void A_filled_gap_behind_a_cut_stays_filled()
+    public void A_repaired_gap_after_a_truncation_stays_repaired()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, Long))
@@ -51,7 +51,7 @@ public sealed class FilledGapTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Peers_do_not_fill_a_gap_behind_which_acknowledged_entries_are_gone(bool isLifeDamaged)
+    public void Peers_do_not_repair_a_gap_after_which_acknowledged_entries_are_missing(bool isLifeDamaged)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, MemoryFirst(boot: 1)))
@@ -81,7 +81,7 @@ public sealed class FilledGapTests
     /// The gap begins where the snapshot ends, peers may not repair it, and there is no leader yet. The entries after it may be the last copy.
     /// </summary>
     [Fact]
-    public void What_can_be_read_behind_a_gap_is_not_given_back_for_room()
+    public void Readable_entries_after_a_gap_are_not_deleted_to_free_space()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, MemoryFirst(boot: 1) with { SegmentBytes = LogHarness.Tiny.SegmentBytes }))
@@ -104,7 +104,7 @@ public sealed class FilledGapTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_gap_that_was_given_up_keeps_no_segment_while_the_recovery_lasts(bool restarts)
+    public void An_abandoned_gap_does_not_hold_back_segments_during_the_recovery(bool restarts)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
@@ -139,7 +139,7 @@ public sealed class FilledGapTests
 
     /// <summary>A snapshot covers all entries. The repair is in the open segment, and no command arrives that would cause it to be closed.</summary>
     [Fact]
-    public void Segments_that_wait_for_the_one_with_the_fill_are_given_back_when_room_is_short()
+    public void Segments_held_back_by_the_segment_with_the_repair_are_freed_when_space_is_low()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny))
@@ -181,7 +181,7 @@ public sealed class FilledGapTests
 
     /// <summary>The segment with the gap is removed, but the segment with the repair cannot be.</summary>
     [Fact]
-    public void A_log_opens_behind_a_dropped_segment_that_has_filled_a_gap()
+    public void A_log_opens_although_a_dropped_segment_that_repaired_a_gap_still_exists()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
@@ -211,7 +211,7 @@ public sealed class FilledGapTests
     [Theory]
     [InlineData(DiskOperationKind.Write)]
     [InlineData(DiskOperationKind.Delete)]
-    public void Segments_whose_drop_found_no_room_are_given_back_at_the_next_attempt(DiskOperationKind refused)
+    public void Segments_whose_drop_failed_on_a_full_disk_are_freed_at_the_next_attempt(DiskOperationKind refused)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))

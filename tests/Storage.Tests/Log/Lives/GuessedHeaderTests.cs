@@ -14,7 +14,7 @@ public sealed class GuessedHeaderTests
 {
     /// <summary>The leader's entry 11 is written before the log end that the guessed header records, and the end of the recovery after it.</summary>
     [Fact]
-    public void Entries_stay_that_were_written_after_the_log_had_lost_the_end_that_a_guess_names()
+    public void Entries_written_after_the_log_lost_the_end_recorded_in_a_guessed_header_are_kept()
     {
         using var bench = new LogBench();
         bench.Begin(10);
@@ -35,7 +35,7 @@ public sealed class GuessedHeaderTests
 
     /// <summary>The second startup finds the guessed header, which is no evidence of the vote.</summary>
     [Fact]
-    public void The_vote_is_known_without_its_copy_if_no_record_is_lost_between_it_and_the_header()
+    public void The_vote_is_known_without_the_hard_state_file_if_no_record_is_lost_between_it_and_the_header()
     {
         using var bench = new LogBench();
         var vote = new HardState(3, new NodeId(2));
@@ -54,7 +54,7 @@ public sealed class GuessedHeaderTests
 
     /// <summary>Only the header recorded that the file is not recycled, and therefore has no old bytes after its records.</summary>
     [Fact]
-    public void An_older_vote_is_not_believed_if_header_last_record_and_newer_copy_cannot_be_read()
+    public void An_older_vote_is_not_accepted_if_the_header_the_last_record_and_the_newer_hard_state_slot_are_unreadable()
     {
         using var bench = new LogBench();
         (string file, long vote) = VoteAndLoseItsCopy(bench);
@@ -68,7 +68,7 @@ public sealed class GuessedHeaderTests
     [InlineData(5)]
     [InlineData(8)]
     [InlineData(47)]
-    public void An_older_vote_is_not_believed_if_the_file_is_cut_within_the_last_vote_and_its_copy_is_lost(int bytesLeft)
+    public void An_older_vote_is_not_accepted_if_the_segment_is_truncated_within_the_last_vote_and_its_copy_is_lost(int bytesLeft)
     {
         using var bench = new LogBench();
         (string file, long vote) = VoteAndLoseItsCopy(bench);

@@ -10,7 +10,7 @@ public sealed class LogLivesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Whatever_becomes_of_a_log_it_opens_and_tells_what_it_lacks(bool isMemoryFirst)
+    public void After_any_sequence_of_faults_a_log_opens_and_reports_what_it_lacks_unless_its_vote_is_lost(bool isMemoryFirst)
     {
         int damaged = 0;
         int refused = 0;
@@ -32,7 +32,7 @@ public sealed class LogLivesTests
     [Theory]
     [InlineData(12126, false)]
     [InlineData(26686, true)]
-    public void What_was_found_once_stays_mended(ulong seed, bool isMemoryFirst) => Run(seed, isMemoryFirst);
+    public void Seeds_that_once_found_a_bug_still_pass(ulong seed, bool isMemoryFirst) => Run(seed, isMemoryFirst);
 
     private static LogLives Run(ulong seed, bool isMemoryFirst)
     {

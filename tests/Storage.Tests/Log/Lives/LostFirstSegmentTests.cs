@@ -16,7 +16,7 @@ public sealed class LostFirstSegmentTests
     [Theory]
     [InlineData(0, SegmentHeader.Bytes + RecordHeader.Bytes)]
     [InlineData(SegmentHeader.Bytes, RecordHeader.Bytes)]
-    public void A_lost_segment_is_missed_behind_a_guessed_header_or_a_marked_record(int offset, int bytes)
+    public void A_missing_first_segment_is_detected_despite_a_guessed_header_or_a_record_marked_as_lost(int offset, int bytes)
     {
         using var bench = new LogBench();
         BeginWithVotesInSecondSegment(bench);
@@ -31,7 +31,7 @@ public sealed class LostFirstSegmentTests
     }
 
     [Fact]
-    public void A_dropped_segment_is_not_missed_when_the_damage_has_taken_the_note_of_the_drop()
+    public void A_dropped_segment_is_not_reported_missing_if_corruption_has_destroyed_the_drop_record()
     {
         using var bench = new LogBench();
         BeginWithVotesInSecondSegment(bench);

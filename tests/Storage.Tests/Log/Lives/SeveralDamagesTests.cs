@@ -23,7 +23,7 @@ public sealed class SeveralDamagesTests
     /// The header of the first remaining segment is unreadable. The first startup rebuilds it, and later ones recognize it as rebuilt.
     /// </summary>
     [Fact]
-    public void A_damaged_header_costs_no_entry_at_any_start()
+    public void A_corrupted_header_loses_no_entry_at_any_startup()
     {
         using var disk = new SimulatedDisk();
         var snapshot = new LogPosition(1, 32);
@@ -49,7 +49,7 @@ public sealed class SeveralDamagesTests
     }
 
     [Fact]
-    public void A_damaged_header_and_the_record_before_it_are_no_reason_to_refuse_the_log()
+    public void A_log_opens_although_a_header_and_the_record_before_it_are_corrupted()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny))
@@ -68,7 +68,7 @@ public sealed class SeveralDamagesTests
 
     /// <summary>Other nodes may have lost the entries that are readable here, and may start later.</summary>
     [Fact]
-    public void What_can_be_read_between_damaged_places_is_there_at_every_start()
+    public void Readable_entries_between_corrupted_regions_are_available_at_every_startup()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, Long))
@@ -92,7 +92,7 @@ public sealed class SeveralDamagesTests
     /// because a snapshot covers the rest of it.
     /// </summary>
     [Fact]
-    public void What_a_start_removes_is_not_counted_on()
+    public void A_startup_does_not_rely_on_a_segment_that_it_removes()
     {
         using var disk = new SimulatedDisk();
         byte[] first;
@@ -128,7 +128,7 @@ public sealed class SeveralDamagesTests
 
     /// <summary>A power loss may have removed the end of the log, and nothing else is missing, so the cluster can continue without an operator.</summary>
     [Fact]
-    public void Damage_to_what_a_snapshot_has_does_not_turn_a_power_loss_into_damage()
+    public void Corruption_of_entries_that_a_snapshot_covers_does_not_turn_a_power_loss_into_corruption()
     {
         using var disk = new SimulatedDisk();
         WriteAheadLogOptions memoryFirst = Long with { AcknowledgesUnsynced = true, BootId = 1 };

@@ -53,7 +53,7 @@ public sealed class StrandedSegmentTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_behind_an_incomplete_write_does_not_count()
+    public void A_drop_record_after_an_incomplete_write_is_ignored()
     {
         using var log = new ScriptedSegments("1:1 1:5 | 1:6 drop=6=2 | 1:7? ~drop=8=3");
         LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
@@ -61,7 +61,7 @@ public sealed class StrandedSegmentTests : IDisposable
     }
 
     [Fact]
-    public void An_inspection_reads_what_a_start_reads_and_tells_each_record_once()
+    public void An_inspection_reads_the_same_records_as_a_startup_and_reports_each_once()
     {
         List<long> offsets = [];
         LogInspection found = LogInspection.Read(_bench.Disk, (in LoggedRecord record) => offsets.Add(record.Offset));

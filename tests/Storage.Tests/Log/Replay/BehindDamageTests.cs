@@ -24,7 +24,7 @@ public sealed class BehindDamageTests
     [InlineData(4, 3, 2, true)]
     [InlineData(4, 3, 3, false)]
     [InlineData(8, 2, 2, false)]
-    public void A_snapshot_makes_up_for_damage_only_if_what_is_behind_it_is_proved_to_follow(long lost, long termBehind, long termOfSnapshot, bool isWhole)
+    public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(long lost, long termBehind, long termOfSnapshot, bool isWhole)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
@@ -42,7 +42,7 @@ public sealed class BehindDamageTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_vote_behind_the_damage_is_certain_without_the_copy(int place)
+    public void A_vote_after_the_corruption_is_certain_without_the_hard_state_file(int place)
     {
         using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
         Harm.Garble(disk, 5);
@@ -54,7 +54,7 @@ public sealed class BehindDamageTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void The_header_of_a_segment_behind_the_damage_makes_the_vote_certain_without_the_copy(int place)
+    public void A_segment_header_after_the_corruption_makes_the_vote_certain_without_the_hard_state_file(int place)
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
         Harm.Garble(disk, 15);
@@ -66,7 +66,7 @@ public sealed class BehindDamageTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Damage_behind_the_last_vote_and_in_the_copy_leaves_a_log_that_is_only_read(int place)
+    public void Corruption_after_the_last_vote_and_in_the_hard_state_file_leaves_a_log_that_opens_only_for_reading(int place)
     {
         using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
         Harm.Garble(disk, 15);
@@ -82,7 +82,7 @@ public sealed class BehindDamageTests
     [InlineData("vote")]
     [InlineData("life")]
     [InlineData("chain")]
-    public void A_sound_header_that_contradicts_the_segment_before_it_is_refused(string field)
+    public void An_intact_header_that_contradicts_the_previous_segment_is_rejected(string field)
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
         byte[] bytes = disk.Peek(SegmentName.Of(2))[..SegmentHeader.Bytes];
@@ -102,7 +102,7 @@ public sealed class BehindDamageTests
     }
 
     [Fact]
-    public void The_end_of_a_recovery_that_is_older_than_the_damage_takes_no_piece_from_the_peers()
+    public void The_end_of_a_recovery_that_predates_the_corruption_discards_none_of_the_pieces_kept_for_peers()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
@@ -123,7 +123,7 @@ public sealed class BehindDamageTests
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 4)]
-    public void What_overwrites_entries_before_a_gap_follows_them_once_a_fill_has_shown_that_they_were_in_the_log(bool isFilled, int sound)
+    public void An_entry_that_overwrites_entries_before_a_gap_follows_them_once_a_repair_shows_that_they_were_in_the_log(bool isFilled, int sound)
     {
         var log = new SparseLog();
         for (long index = 1; index <= 5; index++) log.Add(StorageUnderTest.MakeEntry(1, index));
@@ -136,7 +136,7 @@ public sealed class BehindDamageTests
     }
 
     [Fact]
-    public void A_filled_gap_is_forgotten_with_its_last_segment()
+    public void A_repaired_gap_is_forgotten_when_its_last_segment_is_dropped()
     {
         var gaps = new FilledGaps();
         gaps.Open(1);
@@ -151,11 +151,11 @@ public sealed class BehindDamageTests
     [InlineData(4, "the data after index 4")]
     [InlineData(5, "the data after index 4")]
     [InlineData(6, "entries 5 to 6")]
-    public void Damage_is_told_as_a_range_only_where_several_entries_are_known_to_be_in_it(long last, string words) =>
+    public void Corruption_is_reported_as_a_range_only_if_several_entries_are_known_to_be_affected(long last, string words) =>
         Assert.Equal($"file is corrupted at offset 9: {words} cannot be read (it was)", LogErrors.Describe("file", 9, 5, last, "it was"));
 
     [Fact]
-    public void A_damaged_log_is_read_as_often_as_a_whole_one()
+    public void A_corrupted_log_needs_as_many_reads_as_an_intact_one()
     {
         using SimulatedDisk whole = VotingAfterEntryTen(LogHarness.Tiny, entries: 80);
         using SimulatedDisk damaged = whole.Copy();

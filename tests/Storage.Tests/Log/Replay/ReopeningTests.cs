@@ -10,7 +10,7 @@ namespace DEngine.Storage.Tests.Wal.Replay;
 public sealed class ReopeningTests
 {
     [Fact]
-    public void A_commit_index_that_has_advanced_alone_is_known_after_a_sync()
+    public void A_commit_index_that_advances_without_new_entries_is_known_after_a_sync()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -28,7 +28,7 @@ public sealed class ReopeningTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Entries_that_were_overwritten_keep_no_segment(bool isCutFirst, bool isReopened)
+    public void Overwritten_entries_do_not_keep_a_segment_from_being_dropped(bool isCutFirst, bool isReopened)
     {
         using var disk = new SimulatedDisk();
         using WriteAheadLog first = LogHarness.Open(disk);
@@ -48,7 +48,7 @@ public sealed class ReopeningTests
     }
 
     [Fact]
-    public void An_opening_writes_no_record_but_that_of_another_life()
+    public void Open_writes_no_record_unless_the_incarnation_has_changed()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk)) LogHarness.Append(log, 1, 1, 2);

@@ -21,14 +21,14 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1 1:2? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:1", false)]
-    public void A_damaged_log_is_whole_if_it_ends_in_an_entry_and_lacks_only_what_the_snapshot_has(string script, string snapshot, bool isWhole)
+    public void A_corrupted_log_is_complete_if_it_ends_in_an_entry_and_lacks_only_entries_that_the_snapshot_covers(string script, string snapshot, bool isWhole)
     {
         using var log = new ScriptedSegments(script);
         Assert.Equal(isWhole, log.Replay(snapshot: EntryText.Position(snapshot)).IsWhole);
     }
 
     [Fact]
-    public void A_snapshot_that_covers_the_gap_makes_the_log_begin_behind_it()
+    public void A_snapshot_that_covers_the_gap_makes_the_log_begin_after_the_snapshot()
     {
         using var log = new ScriptedSegments("1:1 1:2? 1:3 1:4 1:5");
         LogReplay replay = log.Replay(snapshot: new LogPosition(1, 3));
@@ -37,7 +37,7 @@ public sealed class ReplayedDamageTests
     }
 
     [Fact]
-    public void A_header_is_made_anew_without_loss_if_its_first_record_continues_the_chain()
+    public void A_header_is_rebuilt_without_loss_if_the_first_record_of_its_segment_continues_the_chain()
     {
         using var log = new ScriptedSegments("1:1 term=2 |? 2:2");
         LogReplay replay = log.Replay();
@@ -51,7 +51,7 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1 term=1? 1:2 |? 1:3", false)]
     [InlineData("1:1 1:2? term=1 |? 1:3", true)]
     [InlineData("1:1 |! 1:2", false)]
-    public void A_header_is_a_guess_dated_at_the_end_of_the_log_if_chain_index_or_term_is_in_doubt(string script, bool isVoteCertain)
+    public void A_header_is_a_guess_that_records_the_end_of_the_log_if_the_chain_index_or_term_is_uncertain(string script, bool isVoteCertain)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
@@ -63,7 +63,7 @@ public sealed class ReplayedDamageTests
 
     /// <summary>Otherwise nothing is recorded, and the first startup that begins with the second segment finds the entries after a gap.</summary>
     [Fact]
-    public void A_lost_first_entry_is_missed_by_the_header_before_it_also_if_the_first_header_is_a_guess()
+    public void The_header_of_a_segment_reveals_its_lost_first_entry_even_if_the_first_header_of_the_log_is_a_guess()
     {
         using var log = new ScriptedSegments("1:1! @ well drop=2=1 | 1:2? 1:3 1:4");
         log.Write(log.Headers[0] with { GuessedAt = 1 });
@@ -74,7 +74,7 @@ public sealed class ReplayedDamageTests
     [Theory]
     [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2")]
     [InlineData("1:1 1:2 1:3 cut=2? | drop=2=2 |")]
-    public void Entries_do_not_come_back_whose_cut_is_lost_in_a_dropped_segment_that_is_still_there(string script)
+    public void Truncated_entries_do_not_reappear_if_the_truncate_record_is_lost_in_a_dropped_segment_that_still_exists(string script)
     {
         using var log = new ScriptedSegments(script);
         LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
@@ -85,14 +85,14 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1! 1:2 ^2:2! 2:3 @ damaged +2:2 well", "2:2 2:3")]
     [InlineData("1:1! 1:2 2:2! 2:3! 2:4 @ damaged +2:3", "2:3 2:4")]
     [InlineData("|! 1:2! @ damaged +1:2 1:3", "1:2 1:3")]
-    public void A_log_that_had_no_entry_before_its_gap_begins_with_the_first_fill(string script, string entries)
+    public void A_log_that_had_no_entry_before_its_gap_begins_with_the_first_repaired_entry(string script, string entries)
     {
         using var log = new ScriptedSegments(script);
         Assert.Equal(entries, EntryText.Of(log.Replay().Entries));
     }
 
     [Fact]
-    public void A_segment_without_a_header_is_refused_if_it_does_not_continue_the_one_before()
+    public void A_segment_without_a_header_is_rejected_if_it_does_not_continue_the_previous_one()
     {
         using var log = new ScriptedSegments("1:1 1:2 |? 1:3");
         log.CutFile(log.Places[1].Address);
@@ -100,7 +100,7 @@ public sealed class ReplayedDamageTests
     }
 
     [Fact]
-    public void A_header_that_disagrees_with_a_sound_segment_before_it_is_refused()
+    public void A_header_that_disagrees_with_an_intact_previous_segment_is_rejected()
     {
         using var log = new ScriptedSegments("1:1 term=2 unsynced |");
         SegmentHeader right = log.Headers[1];
@@ -114,7 +114,7 @@ public sealed class ReplayedDamageTests
     }
 
     [Fact]
-    public void A_header_that_was_guessed_is_damage_and_is_not_believed()
+    public void A_guessed_header_counts_as_corruption_and_is_not_trusted()
     {
         using var log = new ScriptedSegments("1:1 term=2 |! 1:2 @");
         LogReplay replay = log.Replay();
@@ -123,7 +123,7 @@ public sealed class ReplayedDamageTests
     }
 
     [Fact]
-    public void The_next_header_gives_back_a_lost_term_and_a_lost_life()
+    public void The_next_header_restores_a_lost_term_and_a_lost_incarnation()
     {
         using var log = new ScriptedSegments("1:1 term=2? unsynced? 1:2 | 1:3");
         LogReplay replay = log.Replay();
@@ -140,7 +140,7 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1 1:2! 1:3 @ 1:4", -1)]
     [InlineData("1:1 1:2! 1:3 | 1:4 drop=4=2", -1)]
     [InlineData("1:1 1:2! 1:3 | 1:4? 1:5 drop=4=2", 3)]
-    public void A_place_is_to_be_marked_if_it_cannot_be_read_or_its_mark_names_an_end_that_is_gone(string script, int record)
+    public void A_region_must_be_marked_as_lost_if_it_is_unreadable_or_its_mark_records_a_log_end_that_is_gone(string script, int record)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay(reach: log.End);
@@ -152,7 +152,7 @@ public sealed class ReplayedDamageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_log_that_ends_before_what_was_durable_has_lost_its_tail_and_has_no_place_to_mark(bool isCut)
+    public void A_log_that_ends_before_its_durable_end_has_lost_its_tail_and_has_no_region_to_mark(bool isCut)
     {
         using var log = new ScriptedSegments("1:1 1:2?");
         if (isCut) log.CutFile(log.Places[1].Address);
@@ -165,7 +165,7 @@ public sealed class ReplayedDamageTests
     [InlineData("1:1 1:2?", false, false)]
     [InlineData("1:1 1:2?", true, true)]
     [InlineData("1:1", true, false)]
-    public void A_torn_end_is_a_lost_tail_only_if_the_copy_may_have_said_that_it_was_durable(string script, bool isReachInDoubt, bool isLost)
+    public void A_torn_end_is_a_lost_tail_only_if_the_hard_state_file_may_have_recorded_it_as_durable(string script, bool isReachInDoubt, bool isLost)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay(reach: LogAddress.At(1, 560), isReachInDoubt: isReachInDoubt);
@@ -173,7 +173,7 @@ public sealed class ReplayedDamageTests
     }
 
     [Fact]
-    public void What_is_behind_damage_in_an_earlier_segment_is_no_torn_end_of_a_full_last_one()
+    public void Data_after_corruption_in_an_earlier_segment_is_not_counted_as_a_torn_end_of_a_full_last_segment()
     {
         using var log = new ScriptedSegments("1:1 1:2? 1:3 | 1:4");
         log.CutFile(log.End);
@@ -186,7 +186,7 @@ public sealed class ReplayedDamageTests
     [InlineData("^1:20", "entries 11 to 20")]
     [InlineData("+1:20", "entries 11 to 20")]
     [InlineData("cut=20", "the data after index 10")]
-    public void A_last_record_over_two_sectors_of_a_recycled_file_that_is_whole_but_for_a_bit_counts_as_lost(string last, string range)
+    public void A_last_record_that_spans_two_sectors_of_a_recycled_file_and_has_one_flipped_bit_counts_as_lost(string last, string range)
     {
         using var log = new ScriptedSegments($"{UpToBorder} {last}");
         log.Write(log.Headers[0] with { IsRecycled = true });

@@ -14,7 +14,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2? 1:3 1:5", "contains entry 5 at offset 656, where entry 4 was expected")]
     [InlineData("1:1 1:2! 1:3 @ well 1:3", "contains entry 3 at offset 704, where entry 2 was expected")]
     [InlineData("1:1 1:2! @ damaged 1:3", "contains entry 3 at offset 656, where entry 2 was expected")]
-    public void An_entry_that_follows_nothing_is_refused_unless_damage_explains_it(string script, string message)
+    public void An_entry_without_a_predecessor_is_rejected_unless_corruption_explains_it(string script, string message)
     {
         using var log = new ScriptedSegments(script);
         Assert.Contains(message, Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
@@ -47,7 +47,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2 1:3 | cut=1 ^2:9", "0 9")]
     [InlineData("1:1 1:2 1:3 drop=4=1 | ^2:2", "1 2")]
     [InlineData("1:1 1:2? 1:3 | +1:2", "3 2")]
-    public void Entries_that_later_segments_have_replaced_keep_no_segment_in_the_log(string script, string highest)
+    public void Entries_that_later_segments_have_replaced_do_not_keep_a_segment_from_being_dropped(string script, string highest)
     {
         using var log = new ScriptedSegments(script);
         Assert.Equal(highest, string.Join(' ', log.Replay().Segments.Select(segment => segment.HighestIndex)));
@@ -57,7 +57,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2", 1, 560)]
     [InlineData("1:1 ~1:2", 1, 512)]
     [InlineData("1:1 1:2 |", 2, 512)]
-    public void The_last_record_or_else_the_header_says_how_far_the_log_was_synced(string script, long sequence, long offset)
+    public void The_last_record_or_else_the_header_shows_how_far_the_log_was_synced(string script, long sequence, long offset)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
@@ -71,7 +71,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 | term=1? 1:2", false)]
     [InlineData("1:1 | 1:2", true)]
     [InlineData("1:1 unsynced | 1:2", true)]
-    public void A_first_segment_may_be_missing_only_if_it_was_dropped_or_the_note_of_that_may_be_lost(string script, bool isRefused)
+    public void A_first_segment_may_be_missing_only_if_it_was_dropped_or_its_drop_record_may_be_lost(string script, bool isRefused)
     {
         using var log = new ScriptedSegments(script);
         log.Disk.Delete(SegmentName.Of(1));
@@ -93,7 +93,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 |! 1:2 @ well", "1:1 1:2", false)]
     [InlineData("1:1 |! 1:2 well @", "1:1 1:2", true)]
     [InlineData("|? 1:1 well", "1:1", true)]
-    public void A_life_speaks_only_for_damage_that_was_marked_before_it(string script, string entries, bool isDamaged) => Check(script, entries, isDamaged);
+    public void An_incarnation_record_applies_only_to_corruption_that_was_marked_before_it(string script, string entries, bool isDamaged) => Check(script, entries, isDamaged);
 
     [Theory]
     [InlineData("1:1 1:2 cut=1 damaged", "| 1:1 1:2")]
@@ -101,7 +101,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2 cut=1 damaged drop=1=1", "| 1:1 1:2")]
     [InlineData("1:1 1:2 cut=1 damaged well", "")]
     [InlineData("1:1 1:2 cut=1 unsynced", "")]
-    public void A_log_that_was_emptied_for_a_lost_snapshot_keeps_its_entries_for_peers_until_it_is_well(string script, string entries) =>
+    public void A_log_that_was_emptied_for_a_lost_snapshot_keeps_its_entries_for_peers_until_its_recovery_ends(string script, string entries) =>
         Check(script, entries, isDamaged: false);
 
     [Theory]
@@ -111,7 +111,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 term=1! @ 2:2", "1:1 2:2")]
     [InlineData("1:1? 1:2", "| 1:2")]
     [InlineData("1:1 1:2? 1:3 | 1:4 drop=4=2 term=1! @ 2:5", "1:4 2:5")]
-    public void Entries_are_joined_over_a_lost_place_within_a_term_or_if_the_writer_knew_of_the_loss(string script, string entries) =>
+    public void Entries_are_joined_across_a_lost_region_within_one_term_or_if_the_writer_knew_of_the_loss(string script, string entries) =>
         Check(script, entries, isDamaged: true);
 
     [Theory]
@@ -120,7 +120,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("|? 1:1 | 1:2 drop=2=2", "1:2", 0)]
     [InlineData("1:1 | 1:2? 1:3 drop=2=2", "| 1:3", 1)]
     [InlineData("1:1 1:2? 1:3 | 1:4? 1:5 drop=4=2", "| 1:5", 1)]
-    public void Damage_is_forgotten_with_the_segments_that_are_dropped(string script, string entries, int damages)
+    public void Corruption_is_forgotten_when_its_segments_are_dropped(string script, string entries, int damages)
     {
         Check(script, entries, damages > 0);
         using var log = new ScriptedSegments(script);
@@ -134,7 +134,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2? 1:3 | 1:4 drop=4=2", 3, 1)]
     [InlineData("1:1 1:2! 1:3 @ damaged | +1:2", 1, 2)]
     [InlineData("1:1 1:2! 1:3 @ damaged | well", 3, 2)]
-    public void A_segment_with_a_gap_stays_while_it_is_open_and_leaves_with_the_one_that_closed_it(string script, long firstToKeep, long lastToLeave)
+    public void A_segment_with_a_gap_is_kept_while_the_gap_is_open_and_is_dropped_with_the_segment_that_closed_it(string script, long firstToKeep, long lastToLeave)
     {
         using var log = new ScriptedSegments(script);
         FilledGaps gaps = log.Replay().Gaps;

@@ -27,7 +27,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void A_record_that_ends_with_its_sector_is_not_torn_by_the_empty_sector_behind_it()
+    public void A_record_that_ends_at_a_sector_boundary_is_not_considered_torn_because_the_next_sector_is_empty()
     {
         using var file = new Bytes(2048);
         file.Put(512, [.. Enumerable.Repeat((byte)9, 1024 - RecordHeader.Bytes)]);
@@ -36,7 +36,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void Every_bit_of_a_record_is_put_right()
+    public void Any_flipped_bit_in_a_record_is_repaired()
     {
         using var file = new Bytes(1024);
         int total = file.Put(512, [1, 2, 3]);
@@ -53,7 +53,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void A_record_is_put_right_only_within_its_place_and_its_limit_and_on_the_chain()
+    public void A_record_is_repaired_only_if_it_fits_its_region_and_the_size_limit_and_continues_the_chain()
     {
         using var file = new Bytes(1024);
         int total = file.Put(512, [1, 2, 3]);
@@ -68,7 +68,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void A_bit_that_fits_the_checksum_is_not_believed_if_it_gives_the_record_another_length()
+    public void A_bit_flip_that_matches_the_checksum_is_not_accepted_if_it_changes_the_length_of_the_record()
     {
         using var file = new Bytes(1024);
         Span<byte> record = file.Content.AsSpan(512, file.Put(512, new byte[8]));
@@ -79,7 +79,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void A_place_without_the_mark_of_a_record_costs_one_read()
+    public void A_position_without_a_record_mark_costs_one_read()
     {
         using var file = new Bytes(2048);
         Assert.Equal(RecordCorruption.Unknown, RecordRepair.Examine(new SegmentReader(file, 32), Place(512), out _, out _));
@@ -98,7 +98,7 @@ public sealed class SegmentBytesTests
     }
 
     [Fact]
-    public void The_window_doubles_up_to_its_limit_and_what_is_in_it_is_not_read_again()
+    public void The_read_window_doubles_up_to_its_limit_and_its_content_is_not_read_again()
     {
         using var file = new Bytes(1024);
         var reader = new SegmentReader(file, 256);
@@ -114,7 +114,7 @@ public sealed class SegmentBytesTests
     [Theory]
     [InlineData(256, true)]
     [InlineData(264, false)]
-    public void A_window_is_handed_on_and_used_again_unless_it_has_outgrown_the_limit(int bytes, bool isHandedOn)
+    public void The_next_reader_reuses_the_window_unless_it_has_outgrown_the_limit(int bytes, bool isHandedOn)
     {
         using var file = new Bytes(1024);
         var before = new SegmentReader(file, 256);
@@ -126,7 +126,7 @@ public sealed class SegmentBytesTests
     [InlineData(1016, false, 1024)]
     [InlineData(603, false, 608)]
     [InlineData(603, true, 512)]
-    public void A_torn_end_reaches_to_the_last_word_that_is_not_zero_unless_the_file_is_recycled(int at, bool isRecycled, long tornEnd)
+    public void A_torn_end_extends_to_the_last_nonzero_word_unless_the_file_is_recycled(int at, bool isRecycled, long tornEnd)
     {
         using var file = new Bytes(1024);
         file.Content[at] = 1;
@@ -136,7 +136,7 @@ public sealed class SegmentBytesTests
     [Theory]
     [InlineData(512, false)]
     [InlineData(520, true)]
-    public void A_record_behind_a_bad_place_is_a_witness_only_if_that_place_had_been_synced(long syncedThrough, bool isWitness)
+    public void A_record_after_a_bad_region_proves_corruption_only_if_that_region_had_been_synced(long syncedThrough, bool isWitness)
     {
         using var file = new Bytes(1024);
         file.Put(640, [], syncedThrough);

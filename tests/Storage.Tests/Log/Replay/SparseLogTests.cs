@@ -41,7 +41,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 unseen +2:2", "1:1 2:2")]
     [InlineData("1:1 ? 2:2 seen +2:2", "1:1 2:2")]
     [InlineData("1:1 2:2 3:3 4:4 +2:2 +3:3", "1:1 2:2 3:3 4:4")]
-    public void A_fill_takes_the_place_of_its_index_and_forgets_nothing_behind_it(string script, string expected) => Check(script, expected);
+    public void A_fill_record_replaces_only_its_own_index_and_keeps_later_entries(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 ? 3:4 seen +2:2 +2:3 end", "1:1 2:2 2:3 3:4")]
@@ -56,7 +56,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 3:3 ? 4:4 seen +2:2 end unseen 5:5", "1:1 2:2 3:3 | 4:4 | 5:5")]
     [InlineData("1:1 +1:2 end", "1:1 1:2")]
     [InlineData("1:1 +1:2 ? seen end", "1:1 1:2")]
-    public void What_is_behind_a_filled_gap_follows_it_once_the_node_has_gone_on_with_it(string script, string expected) => Check(script, expected);
+    public void Entries_after_a_repaired_gap_are_joined_to_it_once_the_node_has_continued_from_them(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 ? 2:2 seen life end", "1:1 | 2:2")]
@@ -64,7 +64,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 2:2 seen +2:3 2:4 life end", "1:1 | 2:2 2:3 2:4")]
     [InlineData("1:1 ? 2:2 seen +2:3 cut=4 life end", "1:1 | 2:2 2:3")]
     [InlineData("1:1 ? 2:2 seen +2:3 end life end", "1:1 | 2:2 2:3")]
-    public void The_end_of_a_recovery_closes_no_gap_that_was_not_filled(string script, string expected) => Check(script, expected);
+    public void The_end_of_a_recovery_closes_no_gap_that_was_not_repaired(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 1:2 1:3 cut=3", "1:1 1:2")]
@@ -74,7 +74,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 1:2 ? cut=2 2:2", "1:1 | 2:2")]
     [InlineData("1:1 1:2 unseen cut=4 2:3", "1:1 1:2 | 2:3")]
     [InlineData("1:1 +1:2 clear", "")]
-    public void A_cut_removes_a_suffix_and_vouches_only_for_an_entry_that_was_certain(string script, string expected) => Check(script, expected);
+    public void A_truncation_removes_a_suffix_and_confirms_only_an_entry_that_was_certain(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 1:2 1:3 aside=2", "1:1 | 1:2 1:3")]
@@ -87,14 +87,14 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 1:3 forget +1:2", "1:1 1:2 | 1:3")]
     [InlineData("1:1 ? 2:2 forget well", "1:1")]
     [InlineData("1:1 ? +2:2 forget well", "1:1")]
-    public void What_leaves_a_damaged_log_is_kept_for_peers_until_the_log_is_well(string script, string expected) => Check(script, expected);
+    public void Entries_removed_from_a_corrupted_log_are_kept_for_peers_until_the_recovery_ends(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 1:2 ? seen life unseen 2:3", "1:1 1:2 2:3")]
     [InlineData("1:1 ? 2:2 seen life unseen 3:3", "1:1 | 2:2 | 3:3")]
     [InlineData("1:1 1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
     [InlineData("1:1 +1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
-    public void A_life_vouches_for_what_precedes_the_first_gap_only_if_it_saw_the_same_gaps(string script, string expected) => Check(script, expected);
+    public void An_incarnation_confirms_the_entries_before_the_first_gap_only_if_it_saw_the_same_gaps(string script, string expected) => Check(script, expected);
 
     [Theory]
     [InlineData("1:1 2:2 3:3 4:4 drop=3", "3:3 4:4")]
@@ -116,7 +116,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 1:2 unseen cut=4", false, "")]
     [InlineData("1:1 1:2 1:3 unseen cut=3 cut=4", false, "")]
     [InlineData("1:1 1:2 unseen clear 2:3 cut=3", false, "")]
-    public void A_log_is_whole_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
+    public void A_log_is_complete_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
     {
         Assert.Equal(isWhole, Play(script).IsWhole(1));
         Assert.Equal(behindGaps, EntryText.Of(Play(script).AfterLastGap(1)));
@@ -135,7 +135,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 3:4", "3:3", true)]
     [InlineData("1:1 2:2 3:3 drop=3", "2:2", true)]
     [InlineData("1:1 2:2 3:3 drop=3", "1:2", false)]
-    public void A_snapshot_covers_a_gap_unless_what_follows_may_contradict_it(string script, string snapshot, bool covers) =>
+    public void A_snapshot_covers_a_gap_unless_the_later_entries_may_contradict_it(string script, string snapshot, bool covers) =>
         Assert.Equal(covers, Play(script).ContinuesFrom(EntryText.Position(snapshot), 1));
 
     private static void Check(string script, string expected, long first = 1) =>

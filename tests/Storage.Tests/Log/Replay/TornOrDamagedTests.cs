@@ -17,7 +17,7 @@ public sealed class TornOrDamagedTests
     [InlineData(40)]
     [InlineData(700)]
     [InlineData(1700)]
-    public void A_flipped_bit_in_the_last_record_is_put_right_however_many_sectors_it_has(int payloadBytes)
+    public void A_flipped_bit_in_the_last_record_is_repaired_however_many_sectors_it_spans(int payloadBytes)
     {
         Entry last = StorageUnderTest.MakeEntry(1, 4, payloadBytes);
         using SimulatedDisk disk = EndingWith(last);
@@ -33,7 +33,7 @@ public sealed class TornOrDamagedTests
     }
 
     [Fact]
-    public void A_sector_that_was_never_written_is_a_torn_write_though_it_lacks_one_bit_only()
+    public void A_sector_that_was_never_written_is_a_torn_write_even_if_it_differs_in_only_one_bit()
     {
         byte[] payload = new byte[700];
         payload[600] = 1;
@@ -50,7 +50,7 @@ public sealed class TornOrDamagedTests
     [InlineData(8)]
     [InlineData(9)]
     [InlineData(600)]
-    public void What_is_torn_is_counted_up_to_the_last_byte_of_the_file(int fromEnd)
+    public void Torn_bytes_are_counted_up_to_the_last_byte_of_the_file(int fromEnd)
     {
         using SimulatedDisk disk = EndingWith(StorageUnderTest.MakeEntry(1, 4, 40));
         (string file, long offset, long length) = Harm.Find(disk, 4);
@@ -80,7 +80,7 @@ public sealed class TornOrDamagedTests
     [InlineData(false, 1)]
     [InlineData(true, 0)]
     [InlineData(true, 1)]
-    public void What_looks_torn_is_not_dropped_when_part_of_the_copy_is_lost_too(bool isRecycled, int place)
+    public void A_record_that_looks_torn_is_not_discarded_if_a_hard_state_slot_is_also_lost(bool isRecycled, int place)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
         Harm.Garble(disk, last);
@@ -92,7 +92,7 @@ public sealed class TornOrDamagedTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void What_a_recycled_file_holds_of_its_former_life_is_not_torn_even_when_part_of_the_copy_is_lost(int place)
+    public void Old_content_of_a_recycled_file_is_not_counted_as_torn_even_if_a_hard_state_slot_is_lost(int place)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled: true, out long last);
         Harm.LosePlaceOfCopy(disk, place);
@@ -103,7 +103,7 @@ public sealed class TornOrDamagedTests
     [Theory]
     [InlineData("1:1 1:2? ~1:3", false)]
     [InlineData("1:1 1:2? 1:3", true)]
-    public void An_intact_record_behind_a_bad_one_shows_damage_only_if_a_sync_came_between_them(string script, bool isDamaged)
+    public void An_intact_record_after_a_bad_one_proves_corruption_only_if_there_was_a_sync_between_them(string script, bool isDamaged)
     {
         using var segments = new ScriptedSegments(script);
         LogReplay replay = segments.Replay();
@@ -112,7 +112,7 @@ public sealed class TornOrDamagedTests
 
     /// <summary>The record's sectors of zeros look like a torn write, but a segment that has a successor was synced (D8).</summary>
     [Fact]
-    public void A_flipped_bit_at_the_end_of_a_closed_segment_is_put_right_though_its_successor_cannot_be_read()
+    public void A_flipped_bit_at_the_end_of_a_closed_segment_is_repaired_although_the_next_segment_is_unreadable()
     {
         using var disk = new SimulatedDisk();
         var zeros = new Entry(new LogPosition(1, 1), EntryKind.Command, new byte[2400]);

@@ -12,7 +12,7 @@ namespace DEngine.Storage.Tests.Snapshots.Files;
 public sealed class SnapshotLoadingTests : SnapshotDirectory
 {
     [Fact]
-    public void A_sound_snapshot_is_read_and_not_touched()
+    public void An_intact_snapshot_is_read_and_not_modified()
     {
         SnapshotId saved = Save(10);
         var machine = new PieceCounter();
@@ -21,7 +21,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Bits_that_are_put_right_are_written_synced_and_counted()
+    public void Repaired_bits_are_written_synced_and_counted()
     {
         SnapshotId saved = Save(10);
         foreach (int at in (int[])[0, 50, 136]) Disk.FlipBit(Name(10), at, 0);
@@ -36,7 +36,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(10, 336, 336)]
     [InlineData(10, 355, 336)]
     [InlineData(11, 356, 356)]
-    public void A_snapshot_that_is_cut_short_or_has_the_name_of_another_is_damaged(long index, int length, int offset)
+    public void A_snapshot_that_is_truncated_or_has_the_name_of_another_is_corrupted(long index, int length, int offset)
     {
         Put(Name(10), Encode(index, 3, out _)[..length]);
         var damage = Assert.Throws<StorageDamagedException>(() => Files.Load(Files.Open(), Restore()));
@@ -48,7 +48,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(true, 1, null)]
     [InlineData(false, 2, typeof(InvalidDataException))]
     [InlineData(true, 2, typeof(StorageDamagedException))]
-    public void A_wrong_digest_is_damage_only_behind_a_guess_and_a_right_one_proves_the_guess(bool isFlipped, byte digest, Type? failure)
+    public void A_wrong_digest_is_corruption_only_after_a_guessed_repair_and_a_correct_one_confirms_the_repair(bool isFlipped, byte digest, Type? failure)
     {
         byte[] says = [.. new byte[8], digest, .. new byte[23]];
         Put(Name(10), Encode(At(10), [(SnapshotSection.State, new byte[5000]), (SnapshotSection.State, [1]), (SnapshotSection.Digest, says)], out _));
@@ -62,7 +62,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(SnapshotSection.State, false, 4097, true)]
     [InlineData(SnapshotSection.State, true, 4096, true)]
     [InlineData(SnapshotSection.State, true, 4097, false)]
-    public void Beyond_4096_bytes_only_a_chunk_of_the_store_is_put_right(SnapshotSection section, bool isNamed, int chunkBytes, bool isRight)
+    public void A_chunk_above_4096_bytes_is_repaired_only_if_it_belongs_to_the_store(SnapshotSection section, bool isNamed, int chunkBytes, bool isRight)
     {
         byte[] piece = new byte[chunkBytes - SnapshotFormat.ChunkHeaderBytes];
         if (isNamed) MachineName.ToPrefix("a").CopyTo(piece, 0);
@@ -91,7 +91,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(2, 8, false)]
     [InlineData(1, 9, false)]
     [InlineData(1, 4, false)]
-    public void An_end_is_believed_only_if_it_is_the_number_of_the_chunks_before_it(byte count, int length, bool isWhole)
+    public void An_end_marker_is_accepted_only_if_it_has_the_number_of_preceding_chunks(byte count, int length, bool isWhole)
     {
         byte[] bytes = Encode(At(10), [(SnapshotSection.State, []), (SnapshotSection.End, [count, .. new byte[length - 1]])], out _, hasEnd: false);
         SnapshotReader reader = ReadAll(bytes);
@@ -99,7 +99,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void No_chunk_is_read_behind_the_end_or_without_a_header()
+    public void No_chunk_is_read_after_the_end_marker_or_without_a_header()
     {
         byte[] bytes = Encode(At(10), [(SnapshotSection.End, new byte[8]), (SnapshotSection.State, [1])], out _);
         Assert.Equal(56, ReadAll(bytes).VerifiedBytes);
@@ -109,7 +109,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_length_beyond_the_file_has_nothing_read_for_it()
+    public void A_chunk_whose_length_exceeds_the_file_is_not_read()
     {
         byte[] bytes = Encode(10, 3, out _);
         bytes[38] = 1;
@@ -118,7 +118,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_reader_that_rewinds_believes_nothing_of_what_it_has_read()
+    public void A_reader_that_rewinds_forgets_everything_that_it_has_read()
     {
         Put(Name(10), Encode(At(10), [(SnapshotSection.State, new byte[5000])], out _));
         Disk.FlipBit(Name(10), 100, 0);
@@ -134,7 +134,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(35, 1)]
     [InlineData(36, 0)]
     [InlineData(36, 3)]
-    public void A_header_without_exactly_one_flipped_bit_is_left_as_it_is(int length, byte flipped)
+    public void A_header_without_exactly_one_flipped_bit_is_left_unchanged(int length, byte flipped)
     {
         byte[] header = Encode(10, 0, out _)[..length];
         header[20] ^= flipped;
@@ -147,7 +147,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [Theory]
     [InlineData(100)]
     [InlineData(100_000)]
-    public void The_verifier_takes_long_chunks_however_they_come(int pieceBytes)
+    public void The_verifier_accepts_long_chunks_in_pieces_of_any_size(int pieceBytes)
     {
         var verifier = new SnapshotVerifier();
         foreach (byte[] piece in Encode(At(10), [(SnapshotSection.State, new byte[20_000])], out _).Chunk(pieceBytes)) verifier.Add(piece);
@@ -156,7 +156,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void The_verifier_says_how_a_snapshot_fails_to_begin_or_to_end()
+    public void The_verifier_reports_an_invalid_beginning_or_end_of_a_snapshot()
     {
         byte[] bytes = Encode(10, 1, out _);
         Assert.StartsWith("The file is not a DEngine snapshot", Assert.Single(Damage(bytes[..35])), StringComparison.Ordinal);

@@ -25,7 +25,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     [InlineData("position", 36)]
     [InlineData("longer", 356)]
     [InlineData("shorter", 336)]
-    public void Each_kind_of_damage_is_told_once_with_its_offset(string kind, long offset)
+    public void Each_kind_of_corruption_is_reported_once_with_its_offset(string kind, long offset)
     {
         byte[] bytes = Encode(kind == "position" ? 11 : 10, 3, out _);
         Put(Name(10), kind switch { "longer" => [.. bytes, 0], "shorter" => bytes[..^1], _ => bytes });
@@ -37,7 +37,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     }
 
     [Fact]
-    public void What_becomes_of_another_snapshot_does_not_interrupt_the_scrub()
+    public void Setting_another_snapshot_aside_does_not_interrupt_the_scrub()
     {
         SnapshotId older = Save(10);
         Files.Scrub(1000);
@@ -49,7 +49,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Damage_that_either_reader_finds_closes_the_file_for_both()
+    public void Corruption_found_by_the_scrub_or_by_a_transfer_closes_the_file_for_both()
     {
         SnapshotId saved = Save(10);
         Files.Scrub(1);
@@ -66,7 +66,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     [Theory]
     [InlineData(5, false)]
     [InlineData(20, true)]
-    public void A_damaged_snapshot_is_set_aside_only_for_a_newer_one_and_a_sound_one_never(long saved, bool isAside)
+    public void A_corrupted_snapshot_is_set_aside_only_for_a_newer_one_and_an_intact_one_never_is(long saved, bool isAside)
     {
         Save(1);
         SaveDamaged(10);

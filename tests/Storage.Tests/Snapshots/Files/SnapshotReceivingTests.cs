@@ -15,7 +15,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     public SnapshotReceivingTests() => _bytes = Encode(20, 3, out _id);
 
     [Fact]
-    public void The_content_is_durable_before_the_name_and_the_name_on_return()
+    public void The_content_is_synced_before_the_rename_and_the_directory_before_returning()
     {
         Files.BeginReceive(_id);
         Files.Receive(_bytes);
@@ -28,7 +28,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     [InlineData("checksum")]
     [InlineData("length")]
     [InlineData("end")]
-    public void Sound_chunks_that_are_not_all_of_the_announced_snapshot_get_no_name(string wrong)
+    public void Valid_chunks_that_do_not_match_the_announced_snapshot_are_discarded(string wrong)
     {
         (byte[] bytes, SnapshotId id) = wrong switch
         {
@@ -42,7 +42,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_check_stops_with_the_chunk_that_fills_a_portion_and_a_new_beginning_gives_it_up()
+    public void A_check_pauses_after_the_chunk_that_fills_a_portion_and_starts_over_after_BeginReceive()
     {
         byte[] bytes = Encode(30, 15, out SnapshotId id);
         Assert.Equal(SnapshotCheck.GoesOn, Receive(id, bytes));
@@ -54,7 +54,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Without_room_for_its_name_it_is_checked_again_from_its_beginning()
+    public void A_snapshot_whose_rename_fails_on_a_full_disk_is_checked_again_from_its_beginning()
     {
         Fail(DiskOperationKind.Rename, DiskFaultKind.Full);
         Assert.Throws<DiskFullException>(() => Receive(_id, _bytes));
@@ -64,7 +64,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Another_snapshot_begins_at_its_own_front_and_is_synced_by_its_own_portions()
+    public void A_different_snapshot_starts_at_offset_zero_and_is_synced_in_its_own_portions()
     {
         byte[] bytes = Encode(30, 15, out SnapshotId id);
         Files.BeginReceive(id with { Checksum = 1 });
@@ -76,7 +76,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_beginning_without_room_leaves_nothing_of_the_transfer_before()
+    public void BeginReceive_on_a_full_disk_leaves_no_files_of_the_previous_transfer()
     {
         Files.BeginReceive(_id);
         Fail(DiskOperationKind.Create, DiskFaultKind.Full);
@@ -85,7 +85,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_part_is_cut_behind_its_last_whole_chunk_and_never_counts_for_more_than_was_announced()
+    public void A_partial_file_is_truncated_after_its_last_complete_chunk_and_never_counts_for_more_than_was_announced()
     {
         Put(SnapshotName.Part(_id), _bytes[..200]);
         Assert.Equal(136, Files.BeginReceive(_id));
@@ -97,7 +97,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
 
     /// <summary>After a failed sync, the pages are readable and marked clean, but are not on the device (K5).</summary>
     [Fact]
-    public void What_a_failed_sync_has_left_is_written_again()
+    public void Data_left_by_a_failed_sync_is_written_again()
     {
         byte[] bytes = Encode(At(30), [(SnapshotSection.State, [.. Enumerable.Range(0, 70_000).Select(i => (byte)(i % 251))])], out SnapshotId id);
         Fail(DiskOperationKind.Sync, DiskFaultKind.IoError);
@@ -127,7 +127,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_part_is_dropped_and_closed_only_for_a_later_index()
+    public void A_partial_file_is_dropped_and_closed_only_for_a_later_index()
     {
         Files.BeginReceive(_id);
         Files.DropReceivedBefore(20);
@@ -138,7 +138,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_received_snapshot_replaces_a_damaged_one_of_its_position()
+    public void A_received_snapshot_replaces_a_corrupted_one_at_the_same_position()
     {
         Save(20);
         Disk.FlipBit(Name(20), 50, 0);

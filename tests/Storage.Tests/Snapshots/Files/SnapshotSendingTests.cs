@@ -16,7 +16,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [Theory]
     [InlineData(3000, 56)]
     [InlineData(3056, 0)]
-    public void The_end_gives_fewer_bytes_and_is_no_damage(long offset, int count)
+    public void A_read_past_the_end_returns_fewer_bytes_and_is_not_corruption(long offset, int count)
     {
         Read(_newer, 0, 3000);
         Assert.Equal(count, Read(_newer, offset, 100));
@@ -31,7 +31,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_read_behind_the_last_one_reads_nothing_ahead_and_nothing_again()
+    public void A_sequential_read_neither_reads_ahead_nor_rereads()
     {
         Read(_newer, 0, 536);
         BytesRead = 0;
@@ -42,7 +42,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [Theory]
     [InlineData(20, 0)]
     [InlineData(50, 36)]
-    public void A_read_at_the_front_checks_anew(int flipped, long offset)
+    public void A_read_at_offset_zero_checks_the_snapshot_again(int flipped, long offset)
     {
         Read(_newer, 0, 536);
         Disk.FlipBit(Name(20), flipped, 0);
@@ -53,7 +53,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [InlineData(36 + Portion, 0)]
     [InlineData(37 + Portion, 1)]
     [InlineData(37 + (2 * Portion), 2)]
-    public void More_than_a_portion_before_the_bytes_is_checked_by_calls_of_its_own(long offset, int calls)
+    public void Checking_more_than_one_portion_before_the_requested_bytes_takes_additional_calls(long offset, int calls)
     {
         for (int i = 0; i < calls; i++) Assert.Equal(ISnapshotStorage.ReadGoesOn, Read(_newer, offset, 10));
         Assert.Equal(10, Read(_newer, offset, 10));
@@ -63,7 +63,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [InlineData(500, 500)]
     [InlineData(500, 136)]
     [InlineData(2500, 136)]
-    public void What_the_device_cannot_read_now_is_sent_later(long asked, long unreadable)
+    public void A_read_that_fails_with_a_device_error_succeeds_later(long asked, long unreadable)
     {
         Fault = operation => operation.Kind == DiskOperationKind.Read && operation.Offset == unreadable ? DiskFaultKind.IoError : DiskFaultKind.None;
         Assert.Contains("could not be read", Assert.ThrowsAny<IOException>(() => Read(_newer, asked, 10)).Message, StringComparison.Ordinal);
@@ -72,7 +72,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_file_with_another_end_is_damaged_unless_it_is_another_whole_snapshot()
+    public void A_file_with_a_different_end_is_corrupted_unless_it_is_another_complete_snapshot()
     {
         Assert.Equal(0, Read(_newer with { Checksum = _newer.Checksum ^ 1 }, 0, 10));
         Disk.FlipBit(Name(20), _newer.Bytes - 10, 0);
@@ -80,7 +80,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void One_file_is_open_whichever_snapshots_are_asked_for()
+    public void Only_one_file_is_open_whichever_snapshots_are_requested()
     {
         Assert.Equal((356, 500), (Read(_older, 0, 500), Read(_newer, 0, 500)));
         Assert.Equal(1, Disk.OpenFiles);
@@ -91,7 +91,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void How_far_a_snapshot_is_checked_outlasts_the_turn_and_the_removal_of_another(bool isRemoved)
+    public void The_checked_offset_of_a_snapshot_survives_a_read_or_the_removal_of_another(bool isRemoved)
     {
         Read(_newer, 0, 3000);
         if (isRemoved) Files.Remove(_older);
@@ -100,7 +100,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_header_that_is_damaged_between_two_turns_is_found()
+    public void A_header_that_is_corrupted_while_another_snapshot_is_read_is_detected()
     {
         Read(_newer, 0, 500);
         Read(_older, 0, 10);
@@ -111,7 +111,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_snapshot_that_is_written_again_is_checked_from_its_front(bool wasOpen)
+    public void A_snapshot_that_is_written_again_is_checked_from_its_beginning(bool wasOpen)
     {
         Read(_newer, 0, 500);
         if (!wasOpen) Read(_older, 0, 10);

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.Snapshots.Files;
 public sealed class SnapshotWritingTests : SnapshotDirectory
 {
     [Fact]
-    public void The_content_is_durable_before_the_name_and_the_name_on_return()
+    public void The_content_is_synced_before_the_rename_and_the_directory_before_returning()
     {
         Files.BeginWrite(At(10));
         Assert.Equal("Write Sync Rename SyncDirectory", Changes(() => Files.FinishWrite()));
@@ -19,7 +19,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_dropped_snapshot_leaves_nothing()
+    public void A_dropped_snapshot_leaves_no_files()
     {
         Files.BeginWrite(At(10));
         Files.DropWrite();
@@ -27,7 +27,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_new_beginning_owes_nothing_to_the_snapshot_before()
+    public void A_new_snapshot_is_not_affected_by_an_unfinished_earlier_one()
     {
         Files.BeginWrite(At(10));
         Files.Write(SnapshotSection.State, new byte[500]);
@@ -38,7 +38,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void Without_room_for_the_header_nothing_is_left()
+    public void A_full_disk_while_writing_the_header_leaves_no_files()
     {
         Fail(DiskOperationKind.Write, DiskFaultKind.Full);
         Assert.Throws<DiskFullException>(() => Files.BeginWrite(At(10)));
@@ -51,7 +51,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     [InlineData(true, 36, true, true)]
     [InlineData(false, Reserve, false, true)]
     [InlineData(false, Reserve - 1, false, false)]
-    public void A_snapshot_begins_only_if_one_like_the_newest_fits_beside_the_reserve(bool hasOthers, long free, bool mayUseReserve, bool begins)
+    public void A_snapshot_begins_only_if_one_the_size_of_the_newest_fits_in_addition_to_the_reserve(bool hasOthers, long free, bool mayUseReserve, bool begins)
     {
         if (hasOthers) Assert.Equal((956, 356), (Save(5, chunks: 9).Bytes, Save(10).Bytes));
         LeaveFree(free);
@@ -66,7 +66,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     [InlineData(0, 100, true, true)]
     [InlineData(9, 100, false, true)]
     [InlineData(10, Reserve + Portion - 1, false, false)]
-    public void Each_portion_begins_only_if_it_fits_beside_the_reserve(int chunksBefore, long free, bool mayUseReserve, bool isWritten)
+    public void Each_portion_begins_only_if_it_fits_in_addition_to_the_reserve(int chunksBefore, long free, bool mayUseReserve, bool isWritten)
     {
         Files.BeginWrite(At(10));
         for (int i = 0; i < chunksBefore; i++) Files.Write(SnapshotSection.State, new byte[88]);
@@ -79,14 +79,14 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     [Theory]
     [InlineData(DiskOperationKind.Sync)]
     [InlineData(DiskOperationKind.SyncDirectory)]
-    public void A_sync_that_finds_no_room_is_a_failure_of_the_device(DiskOperationKind sync)
+    public void A_sync_that_reports_a_full_disk_is_a_device_failure(DiskOperationKind sync)
     {
         Fail(sync, DiskFaultKind.Full);
         Assert.Throws<IOException>(() => Save(10));
     }
 
     [Fact]
-    public void A_start_removes_what_was_being_written_and_names_back_what_was_between_two_renames()
+    public void Startup_removes_an_unfinished_snapshot_and_restores_the_name_of_one_between_two_renames()
     {
         SnapshotId saved = Save(10);
         Disk.Rename(Name(10), SnapshotName.Again(At(10)));
@@ -96,7 +96,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_start_names_the_newest_snapshot_again_and_then_syncs_the_directory()
+    public void Startup_renames_the_newest_snapshot_away_and_back_and_then_syncs_the_directory()
     {
         Assert.Equal("Delete", Changes(() => Assert.True(Files.Open().IsNone)));
         Save(10);
@@ -104,14 +104,14 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     }
 
     [Fact]
-    public void An_empty_file_is_found_as_a_snapshot_so_that_its_damage_is_told()
+    public void An_empty_file_is_found_as_a_snapshot_so_that_its_corruption_is_reported()
     {
         Put(Name(10), []);
         Assert.Equal(new SnapshotId(At(10), 1, 0), Files.Open());
     }
 
     [Fact]
-    public void The_one_before_a_snapshot_is_the_newest_of_those_that_are_older()
+    public void OlderThan_returns_the_newest_of_the_older_snapshots()
     {
         SnapshotId[] saved = [default, Save(5), Save(10), Save(20)];
         for (int i = 1; i < saved.Length; i++) Assert.Equal(saved[i - 1], Files.OlderThan(saved[i]));
@@ -120,7 +120,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_snapshot_that_is_set_aside_or_removed_is_closed_and_stays_so_after_a_loss_of_power(bool isRemoved)
+    public void A_snapshot_that_is_set_aside_or_removed_is_closed_and_the_change_survives_a_power_loss(bool isRemoved)
     {
         SnapshotId saved = Save(10);
         Files.Read(saved, 0, new byte[10]);
@@ -134,7 +134,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Making_room_leaves_the_newest_snapshot_and_the_one_before_if_that_is_damaged(bool isDamaged)
+    public void Freeing_space_keeps_the_newest_snapshot_and_also_the_previous_one_if_the_newest_is_corrupted(bool isDamaged)
     {
         Files.SetAside(Save(1));
         Save(5);
