@@ -48,7 +48,9 @@ public sealed class GoldenDatabaseTests
         Assert.Equal(span.LastRevision - span.FirstRevision, report.Entries);
     }
 
-    /// <summary>The restored node replays the commands after a full backup, and halts unless its hashes match those that the release has logged.</summary>
+    /// <summary>
+    /// The restored node replays the commands after a full backup, and halts unless its hashes match those that the release has logged.
+    /// </summary>
     /// <param name="fullBackups">How many of the oldest full backups to keep. With one, every command and migration runs again.</param>
     [Theory]
     [InlineData(1)]

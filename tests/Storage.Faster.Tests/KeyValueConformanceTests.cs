@@ -8,7 +8,9 @@ using DEngine.Testing;
 
 namespace DEngine.Storage.Faster.Tests;
 
-/// <summary>Runs the public conformance suite on the FASTER key-value store, once with values in memory and once with most of them in files.</summary>
+/// <summary>
+/// Runs the public conformance suite on the FASTER key-value store, once with values in memory and once with most of them in files.
+/// </summary>
 public sealed class KeyValueConformanceTests
 {
     public static TheoryData<string> Cases => [.. StateMachineConformance.Cases.Select(promise => promise.Name)];

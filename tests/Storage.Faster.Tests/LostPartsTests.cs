@@ -130,7 +130,9 @@ public sealed class LostPartsTests
         }
     }
 
-    /// <summary>This FASTER log was written before the owner and the dropped prefix were stored. The first directory to open it becomes its owner.</summary>
+    /// <summary>
+    /// This FASTER log was written before the owner and the dropped prefix were stored. The first directory to open it becomes its owner.
+    /// </summary>
     [Fact]
     public void A_log_that_an_earlier_version_wrote_is_opened_and_belongs_to_its_directory_from_then_on()
     {

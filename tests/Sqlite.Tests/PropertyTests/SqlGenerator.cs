@@ -1,6 +1,8 @@
 namespace DEngine.Sqlite.Tests.PropertyTests;
 
-/// <summary>Generates migrations and commands over a few names, without tracking the schema. Every replica must also agree on the many failures.</summary>
+/// <summary>
+/// Generates migrations and commands over a few names, without tracking the schema. Every replica must also agree on the many failures.
+/// </summary>
 internal sealed class SqlGenerator(int seed)
 {
     private static readonly string[] Types = ["", "INT", "TEXT", "REAL", "NUMERIC", "BLOB", "TEXT COLLATE NOCASE"];
@@ -13,7 +15,9 @@ internal sealed class SqlGenerator(int seed)
 
     private static readonly string[] Literals = ["NULL", "1", "2", "3", "4", "1.0", "2.5", "'1'", "'tea'", "''", "x'31'"];
 
-    /// <summary>The reference replaces the lowercase 'now' with its clock. The uppercase one is data, which plain SQLite rejects where it matters.</summary>
+    /// <summary>
+    /// The reference replaces the lowercase 'now' with its clock. The uppercase one is data, which plain SQLite rejects where it matters.
+    /// </summary>
     private static readonly string[] Times = ["date('now')", "datetime('now', '-1 day')", "julianday('now')", "'2030-01-01'", "'NOW'"];
 
     private static readonly string[] Expressions =

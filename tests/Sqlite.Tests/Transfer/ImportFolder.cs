@@ -32,7 +32,9 @@ internal sealed class ImportFolder : IDisposable
         return AnySql.Read(connection, sql);
     }
 
-    /// <summary>Lists the schema, and every value with its type and rowid. FTS5 keeps options in its own tables, so only a query shows its rows.</summary>
+    /// <summary>
+    /// Lists the schema, and every value with its type and rowid. FTS5 keeps options in its own tables, so only a query shows its rows.
+    /// </summary>
     public static string Dump(SqliteConnection connection)
     {
         const string Ours = "('_dengine_receipts', 'sqlite_schema')";

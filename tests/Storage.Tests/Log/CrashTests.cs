@@ -60,7 +60,9 @@ public sealed class CrashTests(ITestOutputHelper output)
             if (_model.PartAfter(_model.Find(found)) is { DropBefore: null } lost) WriteTheLostPartAgain(disk, found, lost);
         }
 
-        /// <summary>The next incarnation writes and syncs immediately, before anything else has made the previous one's files and names durable.</summary>
+        /// <summary>
+        /// The next incarnation writes and syncs immediately, before anything else has made the previous one's files and names durable.
+        /// </summary>
         private static void CheckWriteGoesOn(SimulatedDisk disk, LogState found)
         {
             if (found.Entries.Count == 0) return;

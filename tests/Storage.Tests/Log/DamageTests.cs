@@ -357,7 +357,9 @@ public sealed class DamageTests(ITestOutputHelper output)
         return disk;
     }
 
-    /// <summary>Crashes at each operation of Open, and checks that the next Open reports the corruption and finds the same entries and vote.</summary>
+    /// <summary>
+    /// Crashes at each operation of Open, and checks that the next Open reports the corruption and finds the same entries and vote.
+    /// </summary>
     private void CrashWhileOpening(SimulatedDisk disk, HardState voted)
     {
         LogState expected = LogHarness.Recover(disk.Copy());

@@ -45,7 +45,9 @@ public sealed class FailedSyncTests
         Assert.Equal((5, RecoveryReason.None), Start(disk, options));
     }
 
-    /// <summary>The process is killed, and the next one fails before it has synced what it found. Each operation of two startups fails in turn.</summary>
+    /// <summary>
+    /// The process is killed, and the next one fails before it has synced what it found. Each operation of two startups fails in turn.
+    /// </summary>
     [Theory]
     [InlineData(DiskFaultKind.IoError)]
     [InlineData(DiskFaultKind.CrashBefore)]

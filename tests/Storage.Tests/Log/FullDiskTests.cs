@@ -91,7 +91,9 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         Assert.Equal(index + 19, LogHarness.Recover(disk).Entries.Count);
     }
 
-    /// <summary>The caller of Finish has to know that the shutdown record is missing, because a torn part of it may be on the disk (seed 4649).</summary>
+    /// <summary>
+    /// The caller of Finish has to know that the shutdown record is missing, because a torn part of it may be on the disk (seed 4649).
+    /// </summary>
     [Fact]
     public void Finish_on_a_full_disk_throws_and_loses_no_entries()
     {

@@ -60,7 +60,9 @@ public class HardStateFileTests
         Assert.Equal(3, again.Read()?.Term);
     }
 
-    /// <summary>The log's record of the vote is lost, and its copy was written to the wrong slot, which is the only remaining trace of it (E1).</summary>
+    /// <summary>
+    /// The log's record of the vote is lost, and its copy was written to the wrong slot, which is the only remaining trace of it (E1).
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

@@ -168,7 +168,9 @@ public sealed class LogFillTests(ITestOutputHelper output)
         Assert.Equal(new LogPosition(3, 21), recovery.Behind?[0].Position);
     }
 
-    /// <summary>Once a leader's entry replaces the entries after the gap, the gap can no longer be repaired, and the log ends with that entry.</summary>
+    /// <summary>
+    /// Once a leader's entry replaces the entries after the gap, the gap can no longer be repaired, and the log ends with that entry.
+    /// </summary>
     [Fact]
     public void Entries_from_a_leader_replace_the_entries_after_the_gap()
     {

@@ -257,7 +257,9 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         return (SegmentName.Of(replay.Segments[segment].Sequence), random.Next(replay.Segments[segment].End));
     }
 
-    /// <summary>An emptied log drops the entries that a snapshot covers, and continues after the snapshot, whether or not its files are intact.</summary>
+    /// <summary>
+    /// An emptied log drops the entries that a snapshot covers, and continues after the snapshot, whether or not its files are intact.
+    /// </summary>
     [Fact]
     public void A_corrupted_log_that_restarts_after_a_snapshot_can_be_read_again()
     {

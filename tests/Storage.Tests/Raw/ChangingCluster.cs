@@ -5,7 +5,9 @@ using OwnIo;
 
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>Five raw nodes, three of which form the initial cluster, on a network with loss, delays and partitions. Records the callers' results.</summary>
+/// <summary>
+/// Five raw nodes, three of which form the initial cluster, on a network with loss, delays and partitions. Records the callers' results.
+/// </summary>
 internal sealed class ChangingCluster(int seed) : IDisposable
 {
     public static readonly uint[] All = [1, 2, 3, 4, 5];
@@ -23,7 +25,9 @@ internal sealed class ChangingCluster(int seed) : IDisposable
 
     public bool HasFaults { get; set; }
 
-    /// <summary>Each addition of 1 with the sum that it returned, and each read with the sum that it saw. The sum of an unknown outcome is null.</summary>
+    /// <summary>
+    /// Each addition of 1 with the sum that it returned, and each read with the sum that it saw. The sum of an unknown outcome is null.
+    /// </summary>
     public List<(bool IsRead, TimeSpan Began, TimeSpan Ended, long? Sum)> History { get; } = [];
 
     public RawNode this[uint id] => _running[id].Node;
@@ -44,7 +48,9 @@ internal sealed class ChangingCluster(int seed) : IDisposable
         Start(id);
     }
 
-    /// <summary>Retries an admin request at random nodes until it is done. Faults pause if that takes long, because it needs a responsive majority.</summary>
+    /// <summary>
+    /// Retries an admin request at random nodes until it is done. Faults pause if that takes long, because it needs a responsive majority.
+    /// </summary>
     public void Order(Func<RawNode, TimeSpan, RawRequest> order)
     {
         TimeSpan began = Now;

@@ -44,7 +44,9 @@ public sealed class LongChunkTests
         }
     }
 
-    /// <summary>The garbage looks like one flipped bit. The state does not match its digest, so the snapshot is reported as corrupted, not invalid.</summary>
+    /// <summary>
+    /// The garbage looks like one flipped bit. The state does not match its digest, so the snapshot is reported as corrupted, not invalid.
+    /// </summary>
     [Fact]
     public void Garbage_in_a_long_state_chunk_is_detected_by_the_digest()
     {

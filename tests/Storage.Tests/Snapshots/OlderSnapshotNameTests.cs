@@ -8,7 +8,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots;
 
-/// <summary>A node's own save can finish after a newer snapshot has arrived, so a failed directory sync can affect an older snapshot too (K5).</summary>
+/// <summary>
+/// A node's own save can finish after a newer snapshot has arrived, so a failed directory sync can affect an older snapshot too (K5).
+/// </summary>
 public sealed class OlderSnapshotNameTests
 {
     [Theory]

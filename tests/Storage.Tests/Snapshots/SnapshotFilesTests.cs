@@ -198,7 +198,9 @@ public sealed class SnapshotFilesTests
         Assert.Equal(500, disk.FreeBytes);
     }
 
-    /// <summary>The previous process published its last snapshot, but ended before removing the oldest. The next one fits only after that removal.</summary>
+    /// <summary>
+    /// The previous process published its last snapshot, but ended before removing the oldest. The next one fits only after that removal.
+    /// </summary>
     [Fact]
     public void A_snapshot_left_over_from_a_crash_does_not_use_up_the_space_for_the_next()
     {

@@ -73,7 +73,9 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.Empty(Scrub());
     }
 
-    /// <summary>The node commits the same entries under another leader, and its save overtakes the removal, which is queued after other requests.</summary>
+    /// <summary>
+    /// The node commits the same entries under another leader, and its save overtakes the removal, which is queued after other requests.
+    /// </summary>
     [Fact]
     public void Removing_a_rejected_snapshot_spares_the_own_snapshot_at_the_same_position()
     {
@@ -95,7 +97,9 @@ public sealed class UndecidedSnapshotTests : IDisposable
         Assert.True(_disk.Exists(SnapshotName.Of(later.Last)));
     }
 
-    /// <summary>Its last chunk is queued before the node's decision on the first snapshot. The node would install that one, then reject the only file.</summary>
+    /// <summary>
+    /// Its last chunk is queued before the node's decision on the first snapshot. The node would install that one, then reject the only file.
+    /// </summary>
     [Fact]
     public void A_snapshot_without_data_does_not_replace_a_received_one_of_the_same_position()
     {

@@ -16,7 +16,9 @@ public sealed class FilledGapTests
 {
     private static readonly WriteAheadLogOptions Long = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 
-    /// <summary>After a truncation, entry 7 of term 2 replaced entries 7 to 12 of term 1. Its record is corrupted, and so is that of entry 6.</summary>
+    /// <summary>
+    /// After a truncation, entry 7 of term 2 replaced entries 7 to 12 of term 1. Its record is corrupted, and so is that of entry 6.
+    /// </summary>
     [Fact]
     public void A_repaired_gap_after_a_truncation_stays_repaired()
     {

@@ -126,7 +126,9 @@ public sealed class SeveralDamagesTests
         }
     }
 
-    /// <summary>A power loss may have removed the end of the log, and nothing else is missing, so the cluster can continue without an operator.</summary>
+    /// <summary>
+    /// A power loss may have removed the end of the log, and nothing else is missing, so the cluster can continue without an operator.
+    /// </summary>
     [Fact]
     public void Corruption_of_entries_that_a_snapshot_covers_does_not_turn_a_power_loss_into_corruption()
     {

@@ -7,7 +7,9 @@ internal sealed partial class LogLifeProperty
 {
     private const long NotClosed = long.MaxValue;
 
-    /// <summary>The segment with a gap and the one in which it was closed, or the default if there is none. This range is dropped only together.</summary>
+    /// <summary>
+    /// The segment with a gap and the one in which it was closed, or the default if there is none. This range is dropped only together.
+    /// </summary>
     private (long From, long Through) _tie;
 
     /// <summary>Whether segments may be kept longer, because startup found that an entry which had replaced theirs is lost.</summary>

@@ -119,7 +119,9 @@ internal sealed class DrawnSegments
         (End, _chain, _state) = (End + part.Length, part.Chain, after);
     }
 
-    /// <summary>Appends an entry. Some records end exactly at a sector boundary or just after it, and some have sectors with at most one bit set.</summary>
+    /// <summary>
+    /// Appends an entry. Some records end exactly at a sector boundary or just after it, and some have sectors with at most one bit set.
+    /// </summary>
     private void Append()
     {
         int toBorder = (int)(-(End + LogBytes.RecordBytes) & (LogBytes.SectorBytes - 1));

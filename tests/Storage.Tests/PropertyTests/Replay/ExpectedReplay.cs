@@ -71,7 +71,9 @@ internal sealed class ExpectedReplay
 
     public List<(long Sequence, long End)> Ends { get; } = [];
 
-    /// <summary>The range of bytes after the end to report as torn. In a recycled file, only bytes that look like records are certain to count.</summary>
+    /// <summary>
+    /// The range of bytes after the end to report as torn. In a recycled file, only bytes that look like records are certain to count.
+    /// </summary>
     public (long Min, long Max) Torn { get; private set; }
 
     /// <summary>The writer's state at the last accepted part.</summary>

@@ -71,7 +71,9 @@ internal static class FormatProperty
         Holds(!SegmentHeader.TryRead(bytes, out _) && SegmentHeader.TryRepair(bytes, out read, out int at) && read == header && at == bit / 8);
     }
 
-    /// <summary>A reader returns the file's bytes in any order. It never rereads bytes that it has just returned, and reads a file in few calls.</summary>
+    /// <summary>
+    /// A reader returns the file's bytes in any order. It never rereads bytes that it has just returned, and reads a file in few calls.
+    /// </summary>
     private static void Reader(TestDice dice)
     {
         using var disk = new SimulatedDisk();
