@@ -21,7 +21,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     private static readonly WriteAheadLogOptions OneSegment = new() { SegmentBytes = 1 << 20, ZeroAheadBytes = 4096 };
 
     /// <summary>
-    /// The checksums identify the flipped bit, so it is repaired, on disk too, without help from a peer. One exception is the last group in a recycled
+    /// The checksums identify the flipped bit, so it is repaired, on disk too, without a peer. One exception is the last group in a recycled
     /// file: a torn write of several sectors can look the same, so that group is discarded and reported (flipped bits, seed 1711). The other
     /// exception is a record that is too long to repair.
     /// </summary>

@@ -104,7 +104,8 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
     }
 
     /// <summary>
-    /// Gives each operation its own keys, because a transaction may change a key only once. A few keys are hot, so that their versions are short-lived.
+    /// Gives each operation its own keys, because a transaction may change a key only once.
+    /// A few keys are hot, so that their versions are short-lived.
     /// </summary>
     private List<TxnOperation> NextOperations(bool shrinks)
     {

@@ -179,7 +179,8 @@ internal sealed class DrawnSegments
     }
 
     /// <summary>
-    /// Simulates a startup that has marked a region as unreadable, after which a leader has sent a new log. The end that the mark records may be lost too.
+    /// Simulates a startup that has marked a region as unreadable, after which a leader has sent a new log.
+    /// The end that the mark records may be lost too.
     /// </summary>
     private void Mark()
     {

@@ -125,7 +125,8 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         if (losesSnapshot && !isMissing && found.Recovery == RecoveryReason.None) throw new XunitException("a log does not miss its snapshot");
         if (!losesSnapshot)
         {
-            // This is tolerated: a log that corruption has emptied may assume that it begins after entries that it once had. Its node then recovers again.
+            // This is tolerated: a log that corruption has emptied may assume that it begins after entries that it once had.
+            // Its node then recovers again.
             bool isKnownBug = _wasDamaged && entries.Count == 0 && restsOn <= _highestWritten;
             if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
                 throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");

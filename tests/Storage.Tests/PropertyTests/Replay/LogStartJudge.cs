@@ -67,7 +67,8 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
         List<DiskRegion> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
         List<DiskRegion> sinceCut = behind[(behind.FindLastIndex(place => place.Role == RegionRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
 
-        // An entry of the snapshot's term is known to follow it. That is not required if a replaced entry at the snapshot's index seems to contradict it.
+        // An entry of the snapshot's term is known to follow it.
+        // That is not required if a replaced entry at the snapshot's index seems to contradict it.
         bool isContradicted = places.Exists(place => place.HoldsEntry && place.Position.Index == node.Snapshot.Index && place.Position != node.Snapshot);
         LogPosition next = !isContradicted && node.Log is [var first, ..] && first.Term == node.Snapshot.Term ? first : node.Snapshot;
         if (sinceCut.Exists(place => place.Position == node.Snapshot || place.Position == next)) throw Wrong("misses what its snapshot has");

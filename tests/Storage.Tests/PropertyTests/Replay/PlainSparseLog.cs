@@ -97,7 +97,8 @@ internal sealed class PlainSparseLog
     public List<LogPosition[]> PiecesBehind(long first) => [.. _aside, .. BehindSound(first)];
 
     /// <summary>
-    /// Returns whether the log does not reach the snapshot's end by itself, has entries from there onward, and none of those may be from another history.
+    /// Returns whether the log does not reach the snapshot's end by itself, has entries from there onward,
+    /// and none of those may be from another history.
     /// </summary>
     public bool GoesOnFrom(LogPosition snapshot, long first)
     {

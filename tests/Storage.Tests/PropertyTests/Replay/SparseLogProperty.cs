@@ -6,7 +6,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Feeds a <see cref="SparseLog"/> short random sequences of records and losses, and compares it with <see cref="PlainSparseLog"/>.</summary>
+/// <summary>Feeds a <see cref="SparseLog"/> random sequences of records and losses, and compares it with <see cref="PlainSparseLog"/>.</summary>
 internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
 {
     private const int Sequences = 48;
