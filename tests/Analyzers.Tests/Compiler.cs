@@ -41,7 +41,7 @@ internal static class Compiler
         compilation.WithAnalyzers([new DeterminismAnalyzer()], new AnalyzerOptions([], new BuildProperties(invariantGlobalization)))
             .GetAnalyzerDiagnosticsAsync();
 
-    /// <summary>Asserts that exactly those lines get a diagnostic that end in a comment with its id.</summary>
+    /// <summary>Asserts that a line gets a diagnostic if and only if it ends in a comment with that diagnostic's id.</summary>
     public static async Task AssertMarkedAsync(string source, params MetadataReference[] references)
     {
         string[] lines = source.Split('\n');
@@ -56,7 +56,9 @@ internal static class Compiler
             $"Missing:\n{string.Join('\n', expected.Except(found))}\nUnexpected:\n{string.Join('\n', found.Except(expected))}");
     }
 
-    /// <summary>A JsonStateMachine whose Apply runs these statements. They pass what reaches the reply to Use.</summary>
+    /// <summary>
+    /// The source of a JsonStateMachine whose Apply runs these statements. A value that they pass to Use becomes part of the reply.
+    /// </summary>
     public static string Machine(string statements, string members = "", int version = 1) => $$"""
         record Order(string Name, int Count, decimal Price, double Weight, DateTime Date, ImmutableArray<string> Tags);
 
@@ -74,7 +76,7 @@ internal static class Compiler
         }
         """;
 
-    /// <summary>What an IStateMachine needs beside Apply.</summary>
+    /// <summary>The members that an IStateMachine needs in addition to Apply.</summary>
     public const string OtherMembers = """
         public void Publish(long appliedIndex) { }
         public IStateCapture Capture() => null;

@@ -4,7 +4,7 @@ using static DEngine.Analyzers.Tests.Compiler;
 
 namespace DEngine.Analyzers.Tests;
 
-/// <summary>A restore makes new objects, so a comparison by reference can give a restored node another answer.</summary>
+/// <summary>A restore creates new objects, so a comparison by reference can have a different result on a restored node.</summary>
 public sealed class EqualityTests
 {
     private const string Types = """

@@ -2,7 +2,7 @@ using static DEngine.Analyzers.Tests.Compiler;
 
 namespace DEngine.Analyzers.Tests;
 
-/// <summary>Code that C# runs although no line names it. Each test also has members that look alike and do not run.</summary>
+/// <summary>Covers code that C# calls implicitly. Each test also has similar members that do not run.</summary>
 public sealed class ImplicitCallTests
 {
     [Fact]
