@@ -58,7 +58,7 @@ public sealed class BoxOfficeTests : IDisposable
     private IAsyncEnumerable<Sold> SalesOf(IServiceClient seats) =>
         seats.ReadEventsAsync(cancellationToken: _patience.Token).Select(happened => happened.Is(out Sold? sale) ? sale : null).OfType<Sold>();
 
-    /// <summary>The caller's summary, or the first line of its crash.</summary>
+    /// <summary>Returns the caller's summary line, or the first line of its unhandled exception.</summary>
     private async Task<string> ReadReportAsync(DistributedApplication app, IResource caller) =>
         await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(caller).SelectMany(lines => lines).Select(line => line.Content)
             .FirstAsync(line => line.Contains("The feed", StringComparison.Ordinal) || line.Contains("Unhandled", StringComparison.Ordinal), _patience.Token);
@@ -71,7 +71,7 @@ public sealed class BoxOfficeTests : IDisposable
             using HttpResponseMessage response = await node.GetAsync(new Uri("/primary", UriKind.Relative), _patience.Token);
             if (!response.IsSuccessStatusCode) continue;
 
-            // Aspire knows the process of `dotnet run`, whose child is the instance.
+            // Aspire reports the process id of `dotnet run`. The instance is a child of that process.
             Assert.True(app.ResourceNotifications.TryGetCurrentState(instances[at].Name, out ResourceEvent? leader));
             object? id = leader.Snapshot.Properties.Single(property => property.Name == "executable.pid").Value;
             using var process = Process.GetProcessById(Convert.ToInt32(id, CultureInfo.InvariantCulture));

@@ -8,7 +8,7 @@ using OpenTelemetry.Trace;
 
 namespace DEngine.Aspire.Tests;
 
-/// <summary>The conventions of an Aspire client. No client is resolved, so nothing is dialled.</summary>
+/// <summary>Checks the conventions of an Aspire client integration. No client is resolved, so no connection is opened.</summary>
 public sealed class ClientTests
 {
     [Fact]

@@ -46,7 +46,7 @@ public sealed class ExampleTests : IDisposable
         await UntilAsync("done", two, HttpMethod.Post, "/report/0");
         await app.ResourceNotifications.WaitForResourceHealthyAsync("store", _patience.Token);
 
-        // No node has crashed: the others still run, and the leader has stopped in order.
+        // No node has crashed: the others still run, and the leader has shut down cleanly.
         Assert.All(Nodes, name =>
         {
             Assert.True(app.ResourceNotifications.TryGetCurrentState(name, out ResourceEvent? last));
