@@ -7,7 +7,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>One replica of a service whose commands do what a test says.</summary>
+/// <summary>One replica of a service whose commands apply a change that the test supplies.</summary>
 internal sealed class ChangingService<TState> : ReplicatedService<TState>
 {
     private Func<TState, TState> _change = state => state;
@@ -33,7 +33,7 @@ internal sealed class ChangingService<TState> : ReplicatedService<TState>
 
     private IStateMachine Machine => this;
 
-    /// <returns>Why the command has failed; null: it has been applied.</returns>
+    /// <returns>The reason why the command failed, or null if it was applied.</returns>
     public string? Apply(Func<TState, TState> change, bool shrinks = false)
     {
         _change = change;

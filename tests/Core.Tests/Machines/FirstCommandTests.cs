@@ -11,7 +11,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>A state machine's first command fixes its version, by the programs that are announced before it in the log (U7).</summary>
+/// <summary>A state machine's first command fixes its version, based on the releases that are announced before it in the log (U7).</summary>
 public sealed class FirstCommandTests
 {
     [Theory]

@@ -11,7 +11,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>When a halt keeps n1 from being ready, by what the log says of n2 and n3.</summary>
+/// <summary>Covers when a halt keeps n1 from being ready, depending on what the log records about n2 and n3.</summary>
 public sealed class HaltWatchTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -121,7 +121,7 @@ public sealed class HaltWatchTests : IDisposable
         Send(nameof(Sell));
         Assert.False(IsReady());
 
-        // Nor does a moment in which it reaches no other member.
+        // A moment in which the node reaches no other member does not make it ready either.
         _down.UnionWith([2, 3]);
         _ = IsReady();
         _down.Clear();

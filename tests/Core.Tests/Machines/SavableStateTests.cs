@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>The state after an accepted command can be saved, or the start has warned of its type.</summary>
+/// <summary>The state after an accepted command can be saved, unless startup has warned about its type.</summary>
 [Trait("Size", "Medium")]
 public sealed class SavableStateTests
 {
@@ -203,7 +203,7 @@ public sealed class SavableStateTests
         Assert.Null(service.Apply(Change));
         service.Reload();
 
-        // A queue turns its items over at its first removal.
+        // An immutable queue reverses its items at its first removal.
         Assert.Null(service.Apply(Change));
         long before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Null(service.Apply(Change));
@@ -264,7 +264,7 @@ public sealed class SavableStateTests
         Assert.All(words, word => Assert.Contains(word, refusal, StringComparison.Ordinal));
         Assert.Equal((0, 0, 0), (service.State.Count, service.Core.Published.Events.Events.Count, service.Warnings.Count));
 
-        // Below level 0.5 the command does what it did, which shows that the refusal is needed.
+        // Below level 0.5 the command is still accepted, which shows that the rejection is needed.
         service.Level = FeatureLevel.Fourth;
         Assert.Null(service.Apply(state => state.Add(new(value))));
         Assert.False(service.CanBeSaved(), refusal);

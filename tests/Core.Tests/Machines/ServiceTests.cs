@@ -10,7 +10,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>What one replica of a service does with its entries.</summary>
+/// <summary>Covers how one replica of a service applies its entries.</summary>
 public sealed class ServiceTests : IDisposable
 {
     private static readonly byte[] Prefix = MachineName.ToPrefix("desk");
@@ -252,7 +252,7 @@ public sealed class ServiceTests : IDisposable
         return ServiceReply.TryRead(reply.WrittenMemory)!.Value;
     }
 
-    /// <summary>Goes on with a new replica that has only the snapshot.</summary>
+    /// <summary>Continues with a new replica that has only the snapshot.</summary>
     private void Restore()
     {
         using StateMachineSet old = _set;

@@ -17,7 +17,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Whole nodes with disks that are never late, in one place: what is sent arrives at once, unless a node is cut off.</summary>
+/// <summary>Complete nodes in one process, with disks that are never slow. Frames arrive immediately, unless a node is cut off.</summary>
 internal sealed class ComparedCluster
 {
     private readonly Member[] _members;
@@ -25,8 +25,8 @@ internal sealed class ComparedCluster
     private readonly HashSet<NodeId> _cutOff = [];
     private TimeSpan _now;
 
-    /// <param name="nodes">How many there are, voters all.</param>
-    /// <param name="entriesInSnapshot">Every node begins with a snapshot of so many entries, and an empty log behind it; 0: with nothing.</param>
+    /// <param name="nodes">The number of nodes, all of which are voters.</param>
+    /// <param name="entriesInSnapshot">The number of entries in the snapshot that each node starts with, or 0 for none. The log is empty.</param>
     public ComparedCluster(int nodes, long entriesInSnapshot = 0)
     {
         NodeId[] ids = [.. Enumerable.Range(1, nodes).Select(id => new NodeId((uint)id))];
@@ -38,10 +38,10 @@ internal sealed class ComparedCluster
 
     public Member[] Followers => [.. _members.Where(member => member != Leader && !member.HasStopped)];
 
-    /// <summary>Told which nodes have stopped, and why.</summary>
+    /// <summary>The nodes that have stopped, and why.</summary>
     public List<(NodeId Node, StateDivergedException Reason)> Stopped { get; } = [];
 
-    /// <summary>Whether a frame is lost on its way; null: none is.</summary>
+    /// <summary>Decides whether a frame is lost in transit. If it is null, no frame is lost.</summary>
     public Func<NodeId, NodeId, bool>? Loses { get; set; }
 
     public void CutOff(Member member) => _cutOff.Add(member.Node.Id);
@@ -82,7 +82,7 @@ internal sealed class ComparedCluster
         Assert.Fail("It has not come to that.");
     }
 
-    /// <summary>A node receives this from another, which need not have sent it.</summary>
+    /// <summary>Delivers a notice from one node to another. The sender need not have sent it.</summary>
     public void Send(Member from, Member to, in DigestNotice notice)
     {
         var frame = new FrameBuffer();
@@ -123,7 +123,7 @@ internal sealed class ComparedCluster
 
         public int Confirmations { get; private set; }
 
-        /// <summary>A bit of a value turns over in this node's memory.</summary>
+        /// <summary>Flips a bit of a value in this node's memory.</summary>
         public void Turn(string key) => StoreMemory.FlipBit(_store, Encoding.UTF8.GetBytes(key));
 
         public void Do(Action<Node> act)

@@ -2,7 +2,7 @@ using DEngine.Core.Nodes;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>When a node's loop may sleep.</summary>
+/// <summary>Covers when a node's loop may sleep.</summary>
 public sealed class DeadlineTests
 {
     [Fact]

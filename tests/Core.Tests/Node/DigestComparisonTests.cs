@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>What nodes do about a state that differs (S2).</summary>
+/// <summary>Covers how nodes handle a state that differs between them (S2).</summary>
 public sealed class DigestComparisonTests
 {
     private static readonly TimeSpan LongEnough = TimeSpan.FromSeconds(2);
@@ -55,7 +55,7 @@ public sealed class DigestComparisonTests
         Assert.Equal(0, cluster.Leader.Node.DoubtIndex);
     }
 
-    /// <summary>The leader is one voice of the majority that it speaks of (M2).</summary>
+    /// <summary>The leader is only one vote in the majority that it reports (M2).</summary>
     [Fact]
     public void Nobody_stops_by_the_word_of_a_leader_that_says_a_majority_differs()
     {
@@ -176,7 +176,7 @@ public sealed class DigestComparisonTests
         Assert.Single(cluster.Stopped);
     }
 
-    /// <summary>When it is back, neither remembers where it was found to differ, and under load every index that is asked about is a new one.</summary>
+    /// <summary>When the node returns, neither node remembers the index of the mismatch, and under load every comparison uses a new index.</summary>
     [Fact]
     public void Who_was_found_to_differ_and_was_not_told_stops_when_it_is_back_also_under_load()
     {
@@ -203,7 +203,7 @@ public sealed class DigestComparisonTests
         leader.Node.TryGetReportedDigest(other.Node.Id, out long index, out ulong digest)
         && index == leader.Node.AppliedIndex && digest != leader.Node.Digest;
 
-    /// <summary>A copy that comes late speaks of a life that has ended.</summary>
+    /// <summary>A late copy of a report describes an incarnation that has ended.</summary>
     [Fact]
     public void What_agrees_later_has_agreed_before()
     {

@@ -9,7 +9,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Which reports of digests count, and which nodes are told and asked (S2).</summary>
+/// <summary>Covers which digest reports count, and which nodes are notified and asked (S2).</summary>
 public sealed class DigestMessagesTests
 {
     private readonly AddressedCluster _cluster = new(3);

@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>A node whose log has a gap, and what comes to it meanwhile (Y5).</summary>
+/// <summary>Covers a node whose log has a gap, and the messages that it receives meanwhile (Y5).</summary>
 public sealed class FillingTests
 {
     private static readonly NodeId Leader = new(2);
@@ -23,7 +23,7 @@ public sealed class FillingTests
         Assert.False(node.Raft.IsRecovering);
     }
 
-    /// <summary>The leader's entries are what counts now: others may have been told that this node holds them.</summary>
+    /// <summary>The leader's entries now take precedence, because other nodes may already rely on this node holding them.</summary>
     [Fact]
     public void An_answer_that_comes_when_a_leader_has_begun_to_give_the_rest_changes_nothing()
     {

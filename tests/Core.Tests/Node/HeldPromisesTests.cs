@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>What a follower owes its leader while its disk hangs (D1, S3).</summary>
+/// <summary>Covers the responses that a follower owes its leader while its disk hangs (D1, S3).</summary>
 public sealed class HeldPromisesTests
 {
     private static readonly NodeId Leader = new(2);
@@ -45,7 +45,7 @@ public sealed class HeldPromisesTests
         Assert.Equal([Accepted(match: 1, round: 1)], _world.Sent);
     }
 
-    /// <summary>Else a follower would keep one for every write that it has ever acknowledged.</summary>
+    /// <summary>Otherwise a follower would keep an outbox for every write that it has ever acknowledged.</summary>
     [Fact]
     public void An_outbox_that_has_been_sent_is_used_again()
     {

@@ -31,7 +31,7 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
 
     public Node Start(uint voters) => Start(voters, start => start);
 
-    /// <summary>Starts it from something else than nothing.</summary>
+    /// <summary>Starts the node with an initial state that the caller modifies.</summary>
     public Node Start(uint voters, Func<NodeStart, NodeStart> change)
     {
         NodeId[] ids = [.. Enumerable.Range(1, (int)voters).Select(id => new NodeId((uint)id))];
@@ -39,7 +39,7 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
         return new Node(change(start), new NodePorts(this, this, this, this, this), new DeterministicRandom(1), default);
     }
 
-    /// <summary>A node whose snapshot holds so many entries of term 1, and whose log begins behind it.</summary>
+    /// <summary>Returns the initial state of a node whose snapshot holds this many entries of term 1, and whose log begins after it.</summary>
     public static NodeStart BehindSnapshot(in NodeStart start, long entries)
     {
         var applier = new Applier(new KeyValueStore(), start.Options.Sessions);
@@ -65,7 +65,7 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
         return buffer.WrittenSpan.ToArray();
     }
 
-    /// <summary>The id in the one request that was sent: the first field of its body.</summary>
+    /// <summary>Returns the id of the only request that was sent, which is the first field of its body.</summary>
     public ulong ReadIndexRequested() => BitConverter.ToUInt64(Assert.Single(Sent), FrameFormat.OverheadBytes);
 
     public void Persist(Node node, TimeSpan now)
@@ -73,12 +73,12 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
         while (_tickets.TryDequeue(out long ticket)) node.OnPersisted(ticket, now);
     }
 
-    /// <summary>What becomes of requests for snapshots.</summary>
+    /// <summary>Handles snapshot requests. By default, any request fails the test.</summary>
     public Action<SnapshotRequest> OnSnapshotRequest { get; init; } = request => Assert.Fail($"{request} should not be asked for");
 
     public void Submit(SnapshotRequest request) => OnSnapshotRequest(request);
 
-    /// <summary>What the node had said of its directory when it sent each frame.</summary>
+    /// <summary>The node's directory stamp at the time it sent each frame.</summary>
     public List<DirectoryStamp> SentAs { get; } = [];
 
     private DirectoryStamp _directory;
@@ -99,7 +99,7 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
 
     public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Reads.Add((token, status));
 
-    /// <summary>Frames that are refused; null: none may be.</summary>
+    /// <summary>The errors of rejected frames. If it is null, a rejected frame fails the test.</summary>
     public List<DecodeError>? Refused { get; init; }
 
     public void OnEvent(NodeEvent happened)

@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Every wait of a node ends, and what it may not do it refuses.</summary>
+/// <summary>Every wait in a node ends, and a node rejects requests that it may not serve.</summary>
 public sealed class NodeWaitsTests
 {
     private static readonly NodeId Leader = new(2);
@@ -28,7 +28,7 @@ public sealed class NodeWaitsTests
         Assert.Equal(0, follower.PendingReads);
     }
 
-    /// <summary>It may have applied what the others have given up while it was away (Y6).</summary>
+    /// <summary>The node may have applied entries that the others gave up while it was unreachable (Y6).</summary>
     [Fact]
     public void A_confirmed_read_waits_until_the_leader_is_known_to_have_what_was_applied_here()
     {
@@ -86,7 +86,7 @@ public sealed class NodeWaitsTests
         Assert.Equal((2UL, CommandStatus.Applied), world.Commands[^1]);
     }
 
-    /// <summary>A client asks for a linearizable read, and the leader of a term answers that it may be served from entry 5 on.</summary>
+    /// <summary>Submits a linearizable read, to which the leader of the term responds with read index 5.</summary>
     private static void AskAndConfirm(LoneNode world, Node follower, long term)
     {
         follower.Deliver(Leader, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, new Heartbeat(term, 0, 1))), At(10));

@@ -43,7 +43,7 @@ public sealed class OtherClusterTests
         Assert.True(Serves(node));
     }
 
-    /// <summary>The last intact copy of a cluster of two says that it is alone while the other node is being replaced.</summary>
+    /// <summary>The last intact copy of a two-node cluster records that it is alone while the other node is being replaced.</summary>
     [Fact]
     public void Of_two_listed_nodes_it_goes_on_whatever_the_other_one_says()
     {
@@ -96,7 +96,7 @@ public sealed class OtherClusterTests
         }
     }
 
-    /// <summary>All of it, or nothing: a write, and reads with a promise.</summary>
+    /// <summary>Returns whether the node serves a write, a linearizable read and a lease read, and asserts that it serves all or none.</summary>
     private bool Serves(Node node)
     {
         _world.Commands.Clear();

@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Where waiting does not help, a write is refused at once and with a certain outcome, so that another node can be asked.</summary>
+/// <summary>If waiting would not help, a write is rejected immediately with a definite outcome, so that another node can be tried.</summary>
 public sealed class PromptRefusalTests
 {
     private readonly AddressedCluster _cluster = new(3);

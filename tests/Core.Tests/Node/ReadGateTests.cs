@@ -17,7 +17,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>What a caller's thread may read while the loop is in the middle of a pass (R7).</summary>
+/// <summary>Covers what a caller's thread may read while the loop is in the middle of a pass (R7).</summary>
 public sealed class ReadGateTests
 {
     private static readonly NodeId[] Ids = [new(1), new(2), new(3)];
@@ -54,7 +54,7 @@ public sealed class ReadGateTests
         leader.Put("old");
         Run(TimeSpan.FromMilliseconds(200));
 
-        // The read is confirmed, and the answer to it under way; then "new" is committed by the third node, and the append behind it says so.
+        // The read is confirmed, and its response is in flight. Then the third node commits "new", and the next append carries that commit index.
         reader.Node.SubmitRead(8, ReadConsistency.Linearizable);
         reader.Pass();
         Carry(reader, leader);
@@ -85,7 +85,7 @@ public sealed class ReadGateTests
         Assert.True(leader.Admits(ReadConsistency.Lease));
     }
 
-    /// <summary>A pass applies at most so many entries, and its messages name all that are committed.</summary>
+    /// <summary>A pass applies a limited number of entries, but its messages carry the full commit index.</summary>
     [Fact]
     public void A_lease_is_withdrawn_until_everything_committed_is_published()
     {
@@ -164,7 +164,7 @@ public sealed class ReadGateTests
         }
     }
 
-    /// <summary>A node whose disk is never late, with a state machine that lets the test look on.</summary>
+    /// <summary>A node whose disk is never slow, with a state machine that the test can observe.</summary>
     private sealed class Box : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver, IStateMachine, IPassPort
     {
         public const int ApplyEntriesMax = 4;

@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>What a node shows after a start, before it has heard from a leader: what it had shown, or nothing (R8).</summary>
+/// <summary>After startup and before contact with a leader, a node shows the state that it showed before, or nothing (R8).</summary>
 public sealed class RestartedReadsTests
 {
     private static readonly NodeId Leader = new(2);
@@ -25,7 +25,9 @@ public sealed class RestartedReadsTests
         Assert.Equal(7, node.AppliedIndex);
     }
 
-    /// <summary>The log is of an earlier version, or of an engine that does not remember it: an empty state would be shown where there was one.</summary>
+    /// <summary>
+    /// The log is from an earlier version or an engine that stores no commit index, so an empty state would replace the one shown before.
+    /// </summary>
     [Fact]
     public void A_node_that_does_not_know_what_is_committed_shows_nothing_until_a_leader_says_it()
     {
@@ -50,7 +52,7 @@ public sealed class RestartedReadsTests
         }
     }
 
-    /// <summary>A pass applies a limited number of entries. What the first ones leave had been replaced long before the restart.</summary>
+    /// <summary>A pass applies a limited number of entries. The state after the first passes was superseded long before the restart.</summary>
     [Fact]
     public void A_node_that_learns_what_is_committed_shows_nothing_before_it_has_applied_it()
     {
@@ -78,7 +80,9 @@ public sealed class RestartedReadsTests
         Assert.True(node.Gate.Admits(ReadConsistency.Eventual, default));
     }
 
-    /// <summary>What the leader before had committed may have been given up since. What this one has, it says also when it refuses.</summary>
+    /// <summary>
+    /// The previous leader's commits may have been given up since. The current leader's commit index counts even in a rejected append.
+    /// </summary>
     [Fact]
     public void What_a_node_waits_for_is_what_the_leader_of_this_term_has_committed()
     {

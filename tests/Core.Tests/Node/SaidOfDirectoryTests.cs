@@ -10,7 +10,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>A receiver judges a frame by what its sender says of its directory, so that has to be true of each frame (Z6).</summary>
+/// <summary>A receiver checks a frame against its sender's directory stamp, so the stamp must be accurate for each frame (Z6).</summary>
 public sealed class SaidOfDirectoryTests
 {
     private static readonly NodeId Leader = new(2);

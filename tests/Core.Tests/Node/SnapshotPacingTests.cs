@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>How often the log's bytes call for a snapshot.</summary>
+/// <summary>Covers how often the size of the log triggers a snapshot.</summary>
 public sealed class SnapshotPacingTests
 {
     private const int Entries = 200;
@@ -17,8 +17,8 @@ public sealed class SnapshotPacingTests
     private static readonly NodeId Leader = new(2);
 
     /// <summary>
-    /// The log exceeds its limit by entries that are not committed. Each that is committed could be covered by a snapshot; a snapshot for each would write the
-    /// whole state two hundred times.
+    /// Uncommitted entries put the log over its limit. A snapshot could cover each entry once it is committed, but one snapshot per entry would
+    /// write the entire state two hundred times.
     /// </summary>
     [Fact]
     public void Entries_that_are_not_committed_do_not_call_for_one_snapshot_after_another()
@@ -52,7 +52,7 @@ public sealed class SnapshotPacingTests
             world.Persist(follower, TimeSpan.Zero);
         }
 
-        // One for each quarter of the limit, until what is left is below it.
+        // There is one snapshot for each quarter of the limit, until the remaining log is below the limit.
         Assert.InRange(snapshots, 1, (int)(4 * Entries * PayloadBytes / LogBytesMax) + 1);
         Assert.True(follower.Raft.Log.Bytes <= LogBytesMax, $"the log holds {follower.Raft.Log.Bytes} bytes");
     }

@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Which terms are believed (M2).</summary>
+/// <summary>Covers which terms a node accepts (M2).</summary>
 public sealed class TermLimitTests
 {
     private const long Century = 1L << 32;

@@ -7,7 +7,9 @@ namespace DEngine.Core.Tests.Nodes;
 
 public sealed class WaitingTableTests
 {
-    /// <summary>Steps: 0 expires the oldest, 1 removes the oldest, odd adds, even removes one in the middle. Ids run over the end of their range.</summary>
+    /// <summary>
+    /// Step 0 expires the oldest item, 1 removes the oldest, other odd steps add, and even ones remove from the middle. Ids wrap around.
+    /// </summary>
     [Property(MaxTest = 800, EndSize = 60)]
     public Property A_waiting_table_is_a_dictionary_in_order_of_arrival()
     {

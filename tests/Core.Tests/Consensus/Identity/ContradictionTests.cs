@@ -11,7 +11,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>A leader's word against a node's log: the node is abandoned (Y6, Y7), or the word is refused (M2).</summary>
+/// <summary>When a leader's message contradicts a node's log, the node is abandoned (Y6, Y7) or the message is rejected (M2).</summary>
 public sealed class ContradictionTests
 {
     private static readonly LogPosition Committed = new(1, 2);

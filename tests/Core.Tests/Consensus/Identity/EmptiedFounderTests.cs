@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>A node that has lost its directory must not serve a new, empty cluster beside the one that it belonged to (Z6).</summary>
+/// <summary>A node that has lost its directory must not serve a new, empty cluster while the one that it belonged to still exists (Z6).</summary>
 public sealed class EmptiedFounderTests
 {
     private static readonly DirectoryStamp OfFormerCluster = StampOf(2) with { History = new HistoryId(0, 9, 9) };

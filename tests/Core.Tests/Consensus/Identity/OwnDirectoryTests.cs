@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>What a node knows of its own directory, and what follows from that (Z4, Z6).</summary>
+/// <summary>Covers how a node determines the standing of its own directory, and how that affects its behavior (Z4, Z6).</summary>
 public sealed class OwnDirectoryTests
 {
     private static readonly HistoryId Foreign = new(0, 8, 8);

@@ -10,7 +10,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>What a node makes of the directories that its peers speak from (Z4).</summary>
+/// <summary>Covers how a node treats a peer, depending on the directory that the peer runs on (Z4).</summary>
 public sealed class PeerDirectoryTests
 {
     private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };

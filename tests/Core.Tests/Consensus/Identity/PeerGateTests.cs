@@ -4,7 +4,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>What becomes of a frame of n2, by what it says of its directory (Z4). The log knows n2 in its second life.</summary>
+/// <summary>Covers whether a frame from n2 is admitted, based on its directory stamp (Z4). The log records n2's second incarnation.</summary>
 public sealed class PeerGateTests
 {
     private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };

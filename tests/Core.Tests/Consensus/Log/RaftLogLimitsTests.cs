@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Log;
 
-/// <summary>The ring of entries at its edges.</summary>
+/// <summary>Covers the edge cases of the log's ring buffer.</summary>
 public sealed class RaftLogLimitsTests
 {
     /// <summary>Each entry counts for 34 bytes.</summary>

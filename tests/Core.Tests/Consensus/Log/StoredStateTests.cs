@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Log;
 
-/// <summary>What a node makes of the term, the vote and the entries that it reads at its start.</summary>
+/// <summary>Covers how a node interprets the term, the vote and the entries that it reads at startup.</summary>
 public sealed class StoredStateTests
 {
     [Theory]

@@ -10,7 +10,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Members;
 
-/// <summary>Which nodes n1 keeps links to, and at which addresses (Z11).</summary>
+/// <summary>Covers which nodes n1 keeps links to, and at which addresses (Z11).</summary>
 public sealed class AddressBookTests
 {
     private static readonly NodeId N1 = new(1);

@@ -30,7 +30,7 @@ public sealed class DirectoryReportsTests
         Assert.False(_reports.Withdraw());
     }
 
-    /// <summary>By the word of one node no directory is lost (M2).</summary>
+    /// <summary>A report from a single node never causes a directory to be lost (M2).</summary>
     [Fact]
     public void An_older_image_is_confirmed_by_a_second_node()
     {

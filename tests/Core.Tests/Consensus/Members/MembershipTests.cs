@@ -7,7 +7,7 @@ using FsCheck.Xunit;
 
 namespace DEngine.Core.Tests.Members;
 
-/// <summary>Which voters are a quorum of a configuration (Z3), and configurations as bytes.</summary>
+/// <summary>Covers which voters form a quorum of a configuration (Z3), and the serialization of configurations.</summary>
 public sealed class MembershipTests
 {
     private static readonly NodeId[] Ids = [.. Enumerable.Range(1, 7).Select(id => new NodeId((uint)id))];
@@ -57,7 +57,7 @@ public sealed class MembershipTests
     public bool Any_bytes_are_read_or_refused(byte[] bytes) =>
         MembershipFormat.TryRead(bytes) is not { } read || MembershipFormat.Write(read).SequenceEqual(bytes);
 
-    /// <summary>Random bytes end at the version; these get to every field.</summary>
+    /// <summary>Random bytes fail the version check, whereas these reach every field.</summary>
     [Fact]
     public void A_configuration_with_one_byte_changed_is_refused_or_is_another_one()
     {
@@ -68,7 +68,7 @@ public sealed class MembershipTests
         {
             if (Changed(good, at, value) is not { } read) continue;
 
-            // The feature level of a life does not tell two lives apart.
+            // Incarnations that differ only in their feature level are equal.
             bool hasLevel = read.Members.ToArray().Any(member => member.Incarnation.Level != default);
             Assert.Equal(hasLevel || MembershipFormat.Write(read).SequenceEqual(good), read.Equals(membership));
             Assert.False(read.Level.IsNewer);

@@ -20,7 +20,7 @@ public sealed class PeerConnectionsTests
         Assert.Equal((true, "again"), Add("restarted", new DirectoryStamp(Directory, new Incarnation(6, 60), default, new PastLives(Fifth.Nonce))));
     }
 
-    /// <summary>Both were started from the same image: neither follows the other, and each dials again and again.</summary>
+    /// <summary>Both were started from the same image, so neither is the successor of the other, and each keeps reconnecting.</summary>
     [Fact]
     public void A_copy_of_a_directory_and_the_original_do_not_close_each_others_connections()
     {

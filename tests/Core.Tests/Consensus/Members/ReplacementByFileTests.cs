@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Members;
 
-/// <summary>What a replaced node becomes follows from the log and the leader's file (Z10).</summary>
+/// <summary>The log and the leader's cluster file determine the role of a replaced node (Z10).</summary>
 public sealed class ReplacementByFileTests
 {
     private static readonly NodeId N3 = new(3);

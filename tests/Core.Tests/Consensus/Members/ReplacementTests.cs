@@ -101,7 +101,7 @@ public sealed class ReplacementTests
         Assert.Equal(ReplacementReason.NotLeader, Step(cluster, 2, new Replacement(N3, isListed: true)).Reason);
     }
 
-    /// <summary>A fourth voter made a cluster of three survive one failure less, for good.</summary>
+    /// <summary>Adding a fourth voter permanently reduced the fault tolerance of a cluster of three.</summary>
     [Fact]
     public void A_node_that_never_was_a_member_does_not_become_a_voter()
     {
@@ -109,7 +109,7 @@ public sealed class ReplacementTests
         var added = new Replacement(new NodeId(4), isListed: true);
         Assert.Equal(new ReplacementStep(ReplacementStage.Refused, ReplacementReason.NeverMember), Step(cluster, 1, added));
 
-        // The first entries are gone, and with them what they say of earlier members.
+        // The snapshot removes the first entries, and with them the record of earlier members.
         Turn(cluster, 1);
         cluster[1].SaveSnapshot();
         Turn(cluster, 1);
@@ -182,7 +182,7 @@ public sealed class ReplacementTests
         Assert.Equal(DirectoryStanding.Member, cluster[3].Raft.Standing);
     }
 
-    /// <summary>Asks until it is over.</summary>
+    /// <summary>Advances the replacement until it is done or rejected.</summary>
     private static ReplacementStep Drive(Cluster cluster, uint leader, Replacement replacement, List<MembershipTarget>? changes = null)
     {
         for (int i = 0; i < 50; i++)

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members;
 
-/// <summary>When the network is given new routes (Z11): for every change, and not without one.</summary>
+/// <summary>The network gets new routes after every change, and only after a change (Z11).</summary>
 public sealed class RouteChangeTests
 {
     private readonly ScriptedRaft _n1 = new("1 2 3a");

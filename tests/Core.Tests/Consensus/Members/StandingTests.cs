@@ -13,7 +13,7 @@ using Cluster = DEngine.Core.Tests.Raft.Cluster;
 
 namespace DEngine.Core.Tests.Members;
 
-/// <summary>What a node does when it learns something of its own directory or of a peer's (Z4, Z6).</summary>
+/// <summary>Covers how a node reacts to information about its own directory or a peer's (Z4, Z6).</summary>
 public sealed class StandingTests
 {
     private static readonly NodeId N1 = new(1);
@@ -92,7 +92,7 @@ public sealed class StandingTests
         Assert.Equal((DirectoryStanding.OtherCluster, N2), (node.Standing, node.Leader));
     }
 
-    /// <summary>A frame of a peer comes to n1, which leads, and is not read yet.</summary>
+    /// <summary>Has n1, the leader, admit a frame from a peer without processing its message.</summary>
     private static PeerProgress Hear(Cluster cluster, uint from)
     {
         RaftNode peer = cluster[from].Raft;

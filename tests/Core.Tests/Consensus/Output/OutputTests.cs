@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Output;
 
-/// <summary>How what a pass has asked for leaves the node.</summary>
+/// <summary>Covers how the effects of a pass leave the node.</summary>
 public sealed class OutputTests
 {
     [Fact]
@@ -58,13 +58,13 @@ public sealed class OutputTests
         Assert.Equal([true, true, false, false], network.Sent.Select(frame => frame.IsAhead));
     }
 
-    /// <summary>No payload changes in a node; here that shows whether it was read again.</summary>
+    /// <summary>A real node never changes a payload. This test does, to detect whether the payload was read again.</summary>
     [Fact]
     public void The_same_append_to_several_peers_is_encoded_once()
     {
         ScriptedRaft node = Leading();
 
-        // The log would copy a shorter one.
+        // The log would copy a shorter payload.
         byte[] payload = new byte[PayloadSlabs.OwnArrayBytesMin];
         Assert.True(node.Raft.Propose(EntryKind.Command, payload, node.Now, out _));
         var network = new Frames();

@@ -12,8 +12,8 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Raft;
 
 /// <summary>
-/// Several nodes on one clock that the test moves, with one mailbox that the test empties: nothing happens by itself. No codec, no disk, no node loop;
-/// only <see cref="RaftNode"/>.
+/// Several nodes that share a clock and a mailbox. The test advances the clock and delivers the mail, so nothing happens by itself.
+/// Only <see cref="RaftNode"/> runs, without a codec, a disk or a node loop.
 /// </summary>
 internal sealed class Cluster
 {
@@ -21,12 +21,12 @@ internal sealed class Cluster
     private readonly HashSet<(uint From, uint To)> _cut = [];
 
     /// <param name="nodes">Voters n1 to n{nodes}.</param>
-    /// <param name="options">The protocol's; the defaults when null.</param>
-    /// <param name="logs">Terms of the entries that n1, n2, … start with; none when null. Their term is at least that of their last entry.</param>
-    /// <param name="term">The least term to start in.</param>
-    /// <param name="snapshots">What of the logs is kept; a hundred bytes at a time when null.</param>
-    /// <param name="isForming">All directories are new, and each has an identity.</param>
-    /// <param name="learners">So many of the nodes, the last ones, are learners.</param>
+    /// <param name="options">The protocol options, or null for the defaults.</param>
+    /// <param name="logs">The terms of the entries that n1, n2, … start with, or null for none. A node's term is at least its last entry's.</param>
+    /// <param name="term">The lowest term that a node starts in.</param>
+    /// <param name="snapshots">The snapshot policy, or null to retain no entries and send chunks of 100 bytes.</param>
+    /// <param name="isForming">Whether all directories are new, each with an identity.</param>
+    /// <param name="learners">The number of learners, which are the last nodes.</param>
     public Cluster(
         int nodes, RaftOptions? options = null, long[][]? logs = null, long term = 0, SnapshotPolicy? snapshots = null, bool isForming = false,
         int learners = 0)
@@ -54,7 +54,7 @@ internal sealed class Cluster
 
     public TimeSpan Now { get; private set; } = TimeSpan.FromSeconds(100);
 
-    /// <summary>Under way, oldest first. The test may remove, copy and reorder.</summary>
+    /// <summary>The messages in flight, oldest first. The test may remove, copy and reorder them.</summary>
     public List<Letter> Mail { get; } = [];
 
     public Member this[uint id] => _members[(int)id - 1];
@@ -77,7 +77,7 @@ internal sealed class Cluster
 
     public void Pass(TimeSpan time) => Now += time;
 
-    /// <summary>Nothing gets through in either direction between <paramref name="id"/> and the others named; all others when none is.</summary>
+    /// <summary>Blocks both directions between <paramref name="id"/> and the given nodes, or all other nodes if none are given.</summary>
     public void Cut(uint id, params ReadOnlySpan<uint> others)
     {
         foreach (Member member in _members)
@@ -91,11 +91,11 @@ internal sealed class Cluster
 
     public void Heal() => _cut.Clear();
 
-    /// <summary>A message arrives, which its sender need not have sent.</summary>
+    /// <summary>Delivers a message, which its sender need not have sent.</summary>
     public void Deliver(uint from, uint to, object message, params ReadOnlySpan<Entry> entries) =>
         Deliver(from, from <= _members.Count ? this[from].Raft.Stamp : default, to, message, entries);
 
-    /// <summary>A message arrives from a process that says of its directory what the test wants.</summary>
+    /// <summary>Delivers a message with a directory stamp that the test chooses.</summary>
     public void Deliver(uint from, in DirectoryStamp stamp, uint to, object message, params ReadOnlySpan<Entry> entries)
     {
         RaftNode node = this[to].Raft;
@@ -113,7 +113,7 @@ internal sealed class Cluster
 
     public void Deliver(Letter letter) => Deliver(letter.From, letter.Sender, letter.To, letter.Message, letter.Entries);
 
-    /// <summary>Delivers what is under way, and what comes of it, until nothing is; what a cut stops is lost.</summary>
+    /// <summary>Delivers the messages in flight, and those that they cause, until none are left. Messages on a cut link are lost.</summary>
     public void Run()
     {
         for (int i = 0; Mail.Count > 0; i++)
@@ -134,10 +134,10 @@ internal sealed class Cluster
         return taken;
     }
 
-    /// <summary>The one letter of its kind from one node to another.</summary>
+    /// <summary>Takes the only message of this kind from one node to another.</summary>
     public TMessage TakeOne<TMessage>(uint from, uint to) => (TMessage)Assert.Single(Take<TMessage>(from, to)).Message;
 
-    /// <summary>The election timeout of <paramref name="id"/> passes, and no other node notices the time.</summary>
+    /// <summary>Lets the election timeout of <paramref name="id"/> expire, without ticking any other node.</summary>
     public void Campaign(uint id)
     {
         Pass(Options.ElectionTimeoutMax);
@@ -153,7 +153,7 @@ internal sealed class Cluster
         return this[id];
     }
 
-    /// <summary>The leader's next heartbeat; its answers stay under way.</summary>
+    /// <summary>Makes the leader send its next heartbeat, and delivers nothing.</summary>
     public void Beat(uint leader)
     {
         Pass(Options.HeartbeatInterval);

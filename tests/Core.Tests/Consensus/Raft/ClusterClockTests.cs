@@ -6,10 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <summary>The time that leaders stamp entries with.</summary>
+/// <summary>Covers the time that leaders stamp entries with.</summary>
 public sealed class ClusterClockTests
 {
-    /// <summary>Each entry is stamped in whole milliseconds; what is left of one counts for the next entry.</summary>
+    /// <summary>Each entry is stamped in integer milliseconds, and the remainder carries over to the next entry.</summary>
     [Theory]
     [InlineData(350)]
     [InlineData(1500)]
@@ -38,7 +38,7 @@ public sealed class ClusterClockTests
         Assert.Equal(TimeSpan.FromSeconds(41), clock.Stamp(TimeSpan.FromSeconds(1)));
     }
 
-    /// <summary>By one machine that is at fault no other one ends, and the cluster goes on.</summary>
+    /// <summary>One faulty machine must not stop any other, and the cluster must continue.</summary>
     [Fact]
     public void A_leader_can_be_elected_behind_an_entry_of_the_last_time_there_is()
     {

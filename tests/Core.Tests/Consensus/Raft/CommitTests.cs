@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <summary>Paper §5.3, §5.4.2: what is committed, and by whose disk.</summary>
+/// <summary>Covers which entries are committed, and whose disks count (paper §5.3, §5.4.2).</summary>
 public sealed class CommitTests
 {
     /// <summary>Paper §5.3.</summary>
@@ -85,7 +85,7 @@ public sealed class CommitTests
         Assert.True(leader.Raft.HasCommittedInTerm);
     }
 
-    /// <summary>BUGS C2, D2: the leader is one disk among others.</summary>
+    /// <summary>BUGS C2, D2: the leader's disk counts like any other.</summary>
     [Fact]
     public void A_leader_counts_itself_only_when_its_own_ticket_is_back()
     {
@@ -130,7 +130,7 @@ public sealed class CommitTests
         Assert.Equal(2, leader.Raft.CommitIndex);
     }
 
-    /// <summary>Invariant D2, the "ABA" race: index 2 is written, cut and written again while the first write is still under way.</summary>
+    /// <summary>Invariant D2, the "ABA" race: index 2 is written, truncated and written again while the first write is still in progress.</summary>
     [Fact]
     public void A_ticket_vouches_for_nothing_that_was_cut_behind_it()
     {
@@ -149,7 +149,7 @@ public sealed class CommitTests
         Assert.Equal(2, cluster.TakeOne<AppendAccepted>(1, 3).Match.Index);
     }
 
-    /// <summary>Invariant D2: durable entries that are cut are no longer vouched for either.</summary>
+    /// <summary>Invariant D2: durable entries that are truncated no longer count as durable either.</summary>
     [Fact]
     public void A_cut_takes_back_what_was_durable_until_the_new_entries_are()
     {
@@ -161,7 +161,7 @@ public sealed class CommitTests
         Assert.Equal("1 1 1", Cluster.Terms(cluster[1].Raft));
     }
 
-    /// <summary>Invariant D3: one completion stands for everything before it.</summary>
+    /// <summary>Invariant D3: one completion covers all earlier writes.</summary>
     [Fact]
     public void A_ticket_that_comes_back_brings_the_earlier_ones_with_it()
     {
@@ -175,7 +175,9 @@ public sealed class CommitTests
         Assert.Equal(6, leader.Raft.CommitIndex);
     }
 
-    /// <summary>After (b): n1 and n2 hold 1 2, n5 has led term 3 and holds 1 3, n3 and n4 hold 1. Then n1 leads term 4 by n2, n3 and n4.</summary>
+    /// <summary>
+    /// After (b), n1 and n2 hold 1 2, n5 has led term 3 and holds 1 3, and n3 and n4 hold 1. Then n2, n3 and n4 elect n1 in term 4.
+    /// </summary>
     private static Cluster FigureEight(out Member first)
     {
         var cluster = new Cluster(5, logs: [[1, 2], [1, 2], [1], [1], [1, 3]], term: 3);

@@ -5,8 +5,8 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Tests.Raft;
 
 /// <summary>
-/// Copies of the directories of running nodes are started elsewhere, as when machines are cloned for a test. They speak in the next life of the directories,
-/// and the nodes that they are copies of go on (Z4).
+/// Copies of the directories of running nodes are started elsewhere, as when machines are cloned for a test. The copies use the next
+/// incarnation of each directory, while the original nodes keep running (Z4).
 /// </summary>
 public sealed class CopiedDirectoryTests
 {
@@ -58,7 +58,9 @@ public sealed class CopiedDirectoryTests
         Assert.Equal(proposed - 1, leader.Raft.CommitIndex);
     }
 
-    /// <summary>Followers never speak to each other, so each finds the other silent once the leader is gone: the copy is not that one's next life.</summary>
+    /// <summary>
+    /// Followers never contact each other, so each seems silent once the leader is gone. That must not make a copy its next incarnation.
+    /// </summary>
     [Fact]
     public void A_copy_of_a_follower_takes_no_majority_away_when_the_leader_dies()
     {
@@ -92,7 +94,7 @@ public sealed class CopiedDirectoryTests
         ExpectLeaderOf(1, 2, 3);
     }
 
-    /// <summary>The process that answers at the address has taken the place of the one before: its requests are not left without an answer.</summary>
+    /// <summary>The process that responds at the address has replaced the previous one, so its requests must get responses.</summary>
     [Fact]
     public void A_node_that_was_restarted_is_believed_at_once()
     {

@@ -65,7 +65,7 @@ public sealed class ElectionTests
         Assert.Equal(new VoteResponse(4, granted), cluster.TakeOne<VoteResponse>(1, 2));
     }
 
-    /// <summary>Paper §5.1: a refused candidate's term is learned all the same.</summary>
+    /// <summary>Paper §5.1: a node adopts a candidate's term even if it rejects the candidate.</summary>
     [Fact]
     public void A_refused_vote_still_raises_the_term_and_leaves_the_vote_free()
     {
@@ -211,7 +211,7 @@ public sealed class ElectionTests
         Assert.Equal(N3, cluster[1].Raft.HardState.VotedFor);
     }
 
-    /// <summary>Paper §5.2: election timeouts are chosen at random from a fixed interval, anew for every campaign.</summary>
+    /// <summary>Paper §5.2: election timeouts are chosen at random from a fixed interval, again for every campaign.</summary>
     [Fact]
     public void Election_timeouts_stay_in_their_interval_and_differ()
     {
@@ -256,7 +256,7 @@ public sealed class ElectionTests
         Assert.False(cluster[1].Raft.Propose(EntryKind.Command, default, cluster.Now, out _));
     }
 
-    /// <summary>Thesis §6.4.1: a node that is back may have confirmed a lease before it went down; invariant R3.</summary>
+    /// <summary>Thesis §6.4.1, invariant R3: a restarted node may have confirmed a lease before it went down.</summary>
     [Fact]
     public void A_restarted_node_votes_only_after_an_election_timeout()
     {
@@ -274,8 +274,8 @@ public sealed class ElectionTests
     }
 
     /// <summary>
-    /// Thesis §4.2.3, §6.4.1; invariant R3. The lease of a leader of term 3 may rest on this node, which then heard of term 4 and went down: that the
-    /// candidate's term is no news to it does not make the lease end earlier.
+    /// Thesis §4.2.3, §6.4.1; invariant R3. The lease of a leader of term 3 may depend on this node, which then learned of term 4 and went down.
+    /// The lease does not end earlier just because the node already knows the candidate's term.
     /// </summary>
     [Fact]
     public void A_restarted_node_waits_also_when_the_candidates_term_is_its_own()

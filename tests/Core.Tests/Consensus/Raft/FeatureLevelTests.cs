@@ -53,7 +53,7 @@ public sealed class FeatureLevelTests
         Assert.Equal(MembershipStatus.NotLeader, cluster[2].Raft.RaiseFeatureLevel(cluster.Now, out _));
     }
 
-    /// <summary>The time of a cluster goes on where its log ends, whichever node leads and whatever that node's own clock shows.</summary>
+    /// <summary>Cluster time continues from the end of the log, whichever node leads and whatever that node's own clock shows.</summary>
     [Fact]
     public void The_time_of_entries_never_sinks_along_the_log()
     {
@@ -81,7 +81,7 @@ public sealed class FeatureLevelTests
             last = stamp.Time;
         }
 
-        // Each leader's turn counts, and the time between them too: no node restarted.
+        // The time under each leader counts, and so does the time between leaders, because no node restarted.
         Assert.InRange(last, cluster.Now - start - TimeSpan.FromSeconds(1), cluster.Now - start);
     }
 

@@ -2,7 +2,7 @@ namespace DEngine.Core.Tests.Raft;
 
 public sealed class FullDiskTests
 {
-    /// <summary>The disk tells that it has room before it has written what waits for it.</summary>
+    /// <summary>The disk reports free space before it has completed its pending writes.</summary>
     [Fact]
     public void A_leader_whose_full_disk_has_room_again_goes_on_leading()
     {

@@ -8,10 +8,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <summary>A voter is a directory, not a number (Z4).</summary>
+/// <summary>A voter is identified by its directory, not by its id (Z4).</summary>
 public sealed class IdentityTests
 {
-    /// <summary>A node that starts again is entered into the log with its new life, which is a change of the members.</summary>
+    /// <summary>The new incarnation of a restarted node is recorded in the log, which is a membership change.</summary>
     [Fact]
     public void A_wiped_member_does_not_count_again_because_another_one_starts_again()
     {
@@ -47,7 +47,7 @@ public sealed class IdentityTests
         Assert.True(leader.Raft.IsMember);
     }
 
-    /// <summary>The learners that it is told of may be voters by now, and have a leader that will say so.</summary>
+    /// <summary>The learners in its configuration may be voters by now, with a leader that will notify it.</summary>
     [Fact]
     public void A_new_directory_that_could_form_a_cluster_alone_gives_others_time_to_speak()
     {
@@ -62,7 +62,9 @@ public sealed class IdentityTests
         Assert.NotEqual(Role.Follower, alone[1].Raft.Role);
     }
 
-    /// <summary>As when the nodes are restarted one by one from a wrong working directory: the first two have heard of the cluster that there is.</summary>
+    /// <summary>
+    /// This happens when the nodes are restarted one by one from a wrong working directory. The first two learn of the existing cluster.
+    /// </summary>
     [Fact]
     public void Nodes_that_have_heard_of_their_cluster_do_not_form_another_when_the_last_directory_is_exchanged()
     {
@@ -133,7 +135,7 @@ public sealed class IdentityTests
         Assert.Equal(Role.Leader, cluster[1].Raft.Role);
     }
 
-    /// <summary>An image of when it was new looks the same, and the cluster that it was copied from may have a leader.</summary>
+    /// <summary>A copy taken while the directory was new looks the same, and the cluster that it was copied from may have a leader.</summary>
     [Fact]
     public void A_lone_voter_waits_for_a_leader_unless_its_directory_is_of_this_start()
     {
@@ -216,7 +218,7 @@ public sealed class IdentityTests
         Assert.True(cluster[3].Raft.IsReplaced);
         Assert.Equal([MembershipStage.Replaced], cluster[3].Membership);
 
-        // Heartbeats it gets, entries it does not: a snapshot would be wasted on it.
+        // The wiped node gets heartbeats but no entries, because a snapshot would be wasted on it.
         cluster.Beat(1);
         Assert.Single(cluster.Take<Heartbeat>(1, 3));
         Assert.Empty(cluster.Take<AppendRequest>(1, 3));

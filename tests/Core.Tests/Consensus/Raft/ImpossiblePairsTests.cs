@@ -9,10 +9,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <summary>What no correct node says is refused and told, and changes nothing; what may come in late changes nothing either.</summary>
+/// <summary>A message that no correct node sends is rejected and reported, and changes nothing. A late message changes nothing either.</summary>
 public sealed class ImpossiblePairsTests
 {
-    /// <summary>(role of n1 in term 5, the sender, what): n2 is the leader that a follower follows; it holds two entries, both committed.</summary>
+    /// <summary>Rows give n1's role in term 5, the sender, the message and the reason. A follower follows n2 and has two committed entries.</summary>
     public static TheoryData<Role, uint, object, ImpossibleWord> Impossible => new()
     {
         { Role.Leader, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleWord.SecondLeader },
@@ -56,7 +56,7 @@ public sealed class ImpossiblePairsTests
         Assert.Equal(2, cluster[1].Raft.Log.LastIndex);
     }
 
-    /// <summary>The decoder has made sure of it (<see cref="MessageDecoder"/>): a caller that does otherwise is at fault itself.</summary>
+    /// <summary><see cref="MessageDecoder"/> rejects such entries, so a caller that passes them has a bug itself.</summary>
     [Theory]
     [InlineData(0, 0, new long[] { 5 })]
     [InlineData(1, 2, new long[] { 5, 4 })]
@@ -67,7 +67,9 @@ public sealed class ImpossiblePairsTests
         Assert.Throws<InvariantViolationException>(() => cluster.Deliver(2, 1, request, Cluster.Entries(previousIndex + 1, terms)));
     }
 
-    /// <summary>Paper §5.1: "if a server receives a request with a stale term number, it rejects the request"; and a late answer is no answer.</summary>
+    /// <summary>
+    /// Paper §5.1: "if a server receives a request with a stale term number, it rejects the request". Late responses are ignored too.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Roles))]
     public void No_message_of_an_older_term_changes_anything_in_any_role(Role role)
@@ -90,7 +92,7 @@ public sealed class ImpossiblePairsTests
         }
     }
 
-    /// <summary>Paper §5.1: a node that hears of a later term is a follower in it.</summary>
+    /// <summary>Paper §5.1: a node that learns of a later term becomes a follower in that term.</summary>
     [Theory]
     [MemberData(nameof(Roles))]
     public void A_later_term_makes_every_role_a_follower(Role role)

@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <summary>A leader that cannot do its work says why, and gives way (E6). The longest election timeout is 20 heartbeats.</summary>
+/// <summary>A leader that cannot do its work reports why, and gives up leadership (E6). The longest election timeout is 20 heartbeats.</summary>
 public sealed class LeaderTroubleTests
 {
     private readonly ScriptedRaft _n1 = new ScriptedRaft("1 2 3").Lead();

@@ -5,32 +5,32 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft;
 
-/// <content>A member's snapshots: no bytes, only how many there are.</content>
+/// <content>A member's snapshots, which have a size but no content.</content>
 internal sealed partial class Member
 {
-    /// <summary>Bytes of every snapshot.</summary>
+    /// <summary>The size of every snapshot, in bytes.</summary>
     public const int SnapshotBytes = 1000;
 
     private readonly Dictionary<(SnapshotId Snapshot, long Offset), int> _sent = [];
     private readonly Dictionary<SnapshotId, long> _parts = [];
     private SnapshotId _snapshot;
 
-    /// <summary>What has been applied, as far as the log may forget it; everything unless the test says otherwise.</summary>
+    /// <summary>The applied index, up to which the log may be compacted. By default everything counts as applied.</summary>
     public long AppliedIndex { get; set; } = long.MaxValue;
 
-    /// <summary>Snapshots that have taken the place of this member's state.</summary>
+    /// <summary>The snapshots that have replaced this member's state.</summary>
     public List<SnapshotId> Installed { get; } = [];
 
     /// <summary>Bytes of snapshots that this member has sent, to all peers together.</summary>
     public int SnapshotBytesSent { get; private set; }
 
-    /// <summary>This member removes its snapshots: what is asked of them comes to nothing.</summary>
+    /// <summary>Whether this member's snapshots are deleted, so that reading them returns no bytes.</summary>
     public bool SnapshotsAreGone { get; set; }
 
-    /// <summary>This member's disk does nothing about what is asked of its snapshots.</summary>
+    /// <summary>Whether snapshot reads on this member's disk never complete.</summary>
     public bool SnapshotReadsHang { get; set; }
 
-    /// <summary>A snapshot of everything committed is durable here.</summary>
+    /// <summary>Saves a durable snapshot of everything that is committed.</summary>
     public SnapshotId SaveSnapshot()
     {
         bool known = Raft.Log.TryTermAt(Raft.CommitIndex, out long term);
@@ -41,14 +41,14 @@ internal sealed partial class Member
         return _snapshot;
     }
 
-    /// <summary>It starts on a directory that was restored from a backup: there is a snapshot, and no log.</summary>
+    /// <summary>Restarts the member on a directory that was restored from a backup, with a snapshot and no log.</summary>
     public void Restore(LogPosition last)
     {
         _snapshot = new SnapshotId(last, SnapshotBytes, 1);
         Wipe();
     }
 
-    /// <summary>The bytes that a chunk of this member's carries.</summary>
+    /// <summary>Returns the bytes of a chunk that this member sent.</summary>
     public byte[] BytesOf(SnapshotChunk chunk) => new byte[_sent.GetValueOrDefault((chunk.Snapshot, chunk.Offset))];
 
     private void Do(SnapshotRequest request)

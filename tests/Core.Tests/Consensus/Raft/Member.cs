@@ -16,8 +16,8 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Raft;
 
 /// <summary>
-/// One node under test and its disk: tickets complete at once unless <see cref="DiskIsSlow"/>, and then only when the test says so. Keeps the order of
-/// the real loop: submit, send what may overtake the disk, hold promises behind the ticket.
+/// One node under test and its disk. Tickets complete immediately, or, if <see cref="DiskIsSlow"/> is set, when the test completes them.
+/// Follows the real loop's order: submit the write, send the messages that may overtake it, and hold promises until the ticket returns.
 /// </summary>
 internal sealed partial class Member
 {
@@ -47,24 +47,25 @@ internal sealed partial class Member
 
     public RaftNode Raft { get; private set; }
 
-    /// <summary>Tickets come back only through <see cref="CompleteTicket"/>.</summary>
+    /// <summary>Whether tickets return only through <see cref="CompleteTicket"/>.</summary>
     public bool DiskIsSlow { get; set; }
 
     public int TicketsUnderWay => _writes.Count;
 
-    /// <summary>What the node has told of its recovery.</summary>
+    /// <summary>The recovery stages that the node has reported.</summary>
     public List<RecoveryStage> Recovery { get; } = [];
 
-    /// <summary>What others have said that no correct node says.</summary>
+    /// <summary>The messages that the node rejected because no correct node sends them.</summary>
     public List<RefusedWord> Refused { get; } = [];
 
     public List<RoleChange> RoleChanges { get; } = [];
 
-    /// <summary>The fate of every read asked for, by context.</summary>
+    /// <summary>The result of every requested read, by context.</summary>
     public Dictionary<ulong, long> Reads { get; } = [];
 
     /// <summary>
-    /// Power loss: what was not durable is gone, and so is everything unsent. It takes so long that the others may believe that the life before is over.
+    /// Simulates a power loss, which discards everything that was not durable or not sent. Enough time passes for the other nodes to accept
+    /// that the previous incarnation has ended.
     /// </summary>
     public void Restart()
     {
@@ -74,10 +75,10 @@ internal sealed partial class Member
         Raft = Boot();
     }
 
-    /// <summary>The directory that it runs on; none where the cluster does not care.</summary>
+    /// <summary>The directory that the node runs on, or none if the cluster does not use directory ids.</summary>
     public NodeIdentity Identity => _cluster.Membership.IsInitial ? new NodeIdentity((Id.Value * 1000) + _wipes) : NodeIdentity.None;
 
-    /// <summary>It comes back with an empty disk.</summary>
+    /// <summary>Restarts the node with an empty disk.</summary>
     public void Wipe()
     {
         _disk.Clear();
@@ -91,11 +92,11 @@ internal sealed partial class Member
         Pump();
     }
 
-    /// <summary>Takes an image of the directory, to be put back by <see cref="Rollback"/>.</summary>
+    /// <summary>Takes a copy of the directory for <see cref="Rollback"/> to restore.</summary>
     public void TakeImage() => _image = (_hardState, [.. _disk], _life, _past);
 
-    /// <summary>It comes back on the directory as it was when the image was taken.</summary>
-    /// <param name="starts">How often the process has been started on it, one at least.</param>
+    /// <summary>Restarts the node on the directory as it was when the copy was taken.</summary>
+    /// <param name="starts">The number of times that the process is started on the copy, at least one.</param>
     public void Rollback(int starts = 1)
     {
         (_hardState, Entry[] entries, _life, _past) = _image;
@@ -107,10 +108,10 @@ internal sealed partial class Member
         Pump();
     }
 
-    /// <summary>What there was to tell of the members.</summary>
+    /// <summary>The membership stages that the node has reported.</summary>
     public List<MembershipStage> Membership { get; } = [];
 
-    /// <summary>Power loss under memory-first persistence: the last entries that were acknowledged are gone, and the node knows.</summary>
+    /// <summary>Simulates a power loss under memory-first persistence. The last acknowledged entries are lost, and the node knows it.</summary>
     public void RestartWithout(int entries, RecoveryReason reason = RecoveryReason.UnsyncedLost)
     {
         _disk.RemoveRange(_disk.Count - entries, entries);
@@ -120,7 +121,7 @@ internal sealed partial class Member
         Pump();
     }
 
-    /// <summary>Its last entries are gone, and nothing tells (wal-format.md, "What can still go unnoticed").</summary>
+    /// <summary>Restarts the node without its last entries, and with no sign of the loss (wal-format.md, "What can still go unnoticed").</summary>
     public void RestartShort(int entries)
     {
         _disk.RemoveRange(_disk.Count - entries, entries);
@@ -128,7 +129,7 @@ internal sealed partial class Member
         Pump();
     }
 
-    /// <summary>An operator gives up the log of every node that is silent, and what learners hold.</summary>
+    /// <summary>Accepts the loss as an operator would, giving up the logs of all silent nodes and the entries that learners hold.</summary>
     public void AcceptLoss()
     {
         Assert.Equal(LossOutcome.Accepted, Raft.AcceptLoss(_cluster.Now, [.. _cluster.Membership.Members.ToArray().Select(member => member.Id)]).Outcome);
@@ -160,7 +161,7 @@ internal sealed partial class Member
 
     public long LongestTerm() => Raft.Log.Last.Term;
 
-    /// <summary>The oldest write under way is durable.</summary>
+    /// <summary>Makes the oldest pending write durable.</summary>
     public void CompleteTicket()
     {
         (long ticket, PersistBatch batch) = _writes.Dequeue();
@@ -227,10 +228,10 @@ internal sealed partial class Member
             BeginLife(), committed: _committed = Math.Min(_committed, log.LastIndex));
     }
 
-    /// <summary>What the program knows with which it starts next.</summary>
+    /// <summary>The newest feature level of the release that the node runs after its next restart.</summary>
     public FeatureLevel Level { get; set; } = FeatureLevel.Newest;
 
-    /// <summary>For how long it protected a leader before it is started next.</summary>
+    /// <summary>How long the node protected a leader before its next restart, in milliseconds.</summary>
     public uint ProtectedMs { get; set; }
 
     private DirectoryStamp BeginLife()
@@ -241,7 +242,7 @@ internal sealed partial class Member
         return new DirectoryStamp(Identity, _life, HistoryId.None, _past, ProtectsMs: ProtectedMs);
     }
 
-    /// <summary>Frames become letters again, so that tests can read them and make up others.</summary>
+    /// <summary>Decodes frames into messages again, so that tests can read them and create their own.</summary>
     private sealed class Post(Cluster cluster, RaftNode raft) : INetwork
     {
         private readonly MessageDecoder _decoder = new();

@@ -14,8 +14,8 @@ public sealed class MembershipTests
     private static readonly NodeId N2 = new(2);
 
     /// <summary>
-    /// Thesis §4.2.2; seed 4646. n2 has become a voter, has led, has given its vote up and has restarted. n1 has a shorter log, so no node votes for it, and n2
-    /// does not know whether any of that is committed.
+    /// Thesis §4.2.2; seed 4646. n2 became a voter, led, gave up its vote and restarted. n1 has a shorter log, so no node votes for it, and n2
+    /// does not know whether any of those changes are committed.
     /// </summary>
     [Fact]
     public void Who_had_a_vote_between_two_changes_that_may_not_be_committed_campaigns()
@@ -36,7 +36,8 @@ public sealed class MembershipTests
     }
 
     /// <summary>
-    /// n1 has made n2 a voter, needs its vote, and holds less than n2, which has not heard of it. One that is behind n2's configuration just does not know.
+    /// n1 has made n2 a voter and needs its vote, but has a shorter log than n2, which does not know of its promotion. A candidate whose log ends
+    /// before n2's configuration is merely out of date.
     /// </summary>
     [Theory]
     [InlineData(1, Role.Follower)]
@@ -52,7 +53,7 @@ public sealed class MembershipTests
         Assert.Equal(expected, node.Role);
     }
 
-    /// <summary>Seed 2064: it may have no vote any more when it is caught up.</summary>
+    /// <summary>Seed 2064: the target may no longer be a voter by the time it has caught up.</summary>
     [Fact]
     public void Leadership_is_not_handed_to_who_is_losing_its_vote()
     {
@@ -67,7 +68,7 @@ public sealed class MembershipTests
         Assert.Equal(new NodeId(4), leader.TransferTarget);
     }
 
-    /// <summary>n2, which was told <paramref name="told"/> and has the others in its log, and one more entry.</summary>
+    /// <summary>Creates n2 with the initial membership <paramref name="told"/>, and a log of the other memberships and one more entry.</summary>
     private static RaftNode Restarted(Membership told, params ReadOnlySpan<Membership> logged)
     {
         var log = new RaftLog();

@@ -47,7 +47,7 @@ public sealed class ModelTests
         Assert.Throws<InvariantViolationException>(() => new Membership(new NodeId(1), new NodeId(1)));
     }
 
-    /// <summary>Steps: above 0 append so many entries, below 0 cut so many; the ring starts with room for two.</summary>
+    /// <summary>A positive step appends that many entries, and a negative step truncates that many. The ring starts with a capacity of two.</summary>
     [Property(MaxTest = 500)]
     public Property A_log_is_a_list_of_entries() =>
         Prop.ForAll(Gen.Choose(-6, 9).ArrayOf().ToArbitrary(), steps =>
@@ -75,7 +75,7 @@ public sealed class ModelTests
             return true;
         });
 
-    /// <summary>Worked example of the documentation, and every limit and term against a linear search.</summary>
+    /// <summary>Checks the documentation's worked example, and every limit and term against a linear search.</summary>
     [Fact]
     public void Where_logs_may_still_agree_is_the_last_entry_within_limit_and_term()
     {
@@ -109,7 +109,9 @@ public sealed class ModelTests
         Assert.True(log.Contains(LogPosition.Origin));
     }
 
-    /// <summary>Steps: above 0 send a message of so many bytes if there is room, otherwise answer the message that many back from the newest.</summary>
+    /// <summary>
+    /// A positive step sends that many bytes unless the window is full. Any other acknowledges the message that far back from the newest.
+    /// </summary>
     [Property(MaxTest = 500)]
     public Property An_inflight_window_is_a_queue_with_two_limits() =>
         Prop.ForAll(Gen.Choose(-4, 40).ArrayOf().ToArbitrary(), steps =>

@@ -49,7 +49,7 @@ public sealed class PreVoteTests
         Assert.Equal(Cluster.Terms(cluster[1].Raft), Cluster.Terms(cluster[3].Raft));
     }
 
-    /// <summary>BUGS P1: and when it asks itself, it learns the term and stands back for the better log.</summary>
+    /// <summary>BUGS P1: when the rejoining node campaigns itself, it learns the term and yields to the better log.</summary>
     [Fact]
     public void A_rejoiner_of_a_low_term_that_asks_itself_catches_up_with_the_term()
     {
@@ -93,7 +93,7 @@ public sealed class PreVoteTests
         Assert.Equal(new VoteResponse(9, true), cluster.TakeOne<VoteResponse>(2, 3));
     }
 
-    /// <summary>Thesis §4.2.3; BUGS P8: a leader is its own protector.</summary>
+    /// <summary>Thesis §4.2.3; BUGS P8: a leader protects itself.</summary>
     [Fact]
     public void A_leader_is_not_unseated_by_a_disturber()
     {
@@ -128,7 +128,7 @@ public sealed class PreVoteTests
         Assert.Equal(Role.Candidate, cluster[1].Raft.Role);
     }
 
-    /// <summary>BUGS P2: the answer to a leader of an older term is the newer one.</summary>
+    /// <summary>BUGS P2: a node responds to a leader of an older term with the newer term.</summary>
     [Fact]
     public void A_leader_of_an_older_term_is_told_and_steps_down()
     {

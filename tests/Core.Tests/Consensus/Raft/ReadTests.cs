@@ -27,7 +27,7 @@ public sealed class ReadTests
         Assert.Equal(leader.Raft.CommitIndex, leader.Reads[7]);
     }
 
-    /// <summary>Thesis §6.4 step 2; BUGS R1: answers under way when the read came prove nothing about now.</summary>
+    /// <summary>Thesis §6.4 step 2; BUGS R1: responses to a round that began before the read do not prove current leadership.</summary>
     [Fact]
     public void A_round_that_started_before_the_read_does_not_confirm_it()
     {
@@ -80,7 +80,7 @@ public sealed class ReadTests
         Assert.Equal(2, leader.Reads.Count);
     }
 
-    /// <summary>A lease is renewed by any round, so it must not matter how many passes with reads fit into the time that an answer takes.</summary>
+    /// <summary>Any round renews a lease, so the number of passes with reads during one round trip must not matter.</summary>
     [Theory]
     [InlineData(100)]
     [InlineData(300)]

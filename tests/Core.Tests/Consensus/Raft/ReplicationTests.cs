@@ -10,7 +10,7 @@ public sealed class ReplicationTests
 {
     private static readonly long[] Leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 
-    /// <summary>Paper figure 7, (a) to (f): terms of the follower's log, and how many whole terms of it or of the leader's are in conflict.</summary>
+    /// <summary>Paper figure 7, (a) to (f): the terms of the follower's log, and the number of terms in either log that are in conflict.</summary>
     public static TheoryData<string, long[], int> FigureSeven => new()
     {
         { "a", [1, 1, 1, 4, 4, 5, 5, 6, 6], 1 },
@@ -94,7 +94,7 @@ public sealed class ReplicationTests
         Assert.Equal(1, cluster.TakeOne<AppendAccepted>(1, 2).Match.Index);
     }
 
-    /// <summary>Paper §5.3; BUGS L2: a heartbeat says nothing of the log, so it commits no more than the peer is known to hold.</summary>
+    /// <summary>Paper §5.3; BUGS L2: a heartbeat does not check the log, so it commits no more than the peer is known to hold.</summary>
     [Fact]
     public void A_heartbeat_commits_never_beyond_what_the_peer_is_known_to_hold()
     {
@@ -141,7 +141,7 @@ public sealed class ReplicationTests
         Assert.Empty(cluster.Mail);
     }
 
-    /// <summary>BUGS L8: while probing, only the answer to the probe counts.</summary>
+    /// <summary>BUGS L8: while probing, only the response to the probe counts.</summary>
     [Fact]
     public void A_refusal_of_an_earlier_probe_is_ignored_while_another_is_under_way()
     {
@@ -174,7 +174,7 @@ public sealed class ReplicationTests
         Assert.Empty(cluster.Mail);
     }
 
-    /// <summary>An answer of an earlier term of the same leader says nothing about this one; BUGS L16.</summary>
+    /// <summary>A response from an earlier term of the same leader proves nothing about the current term; BUGS L16.</summary>
     [Fact]
     public void Answers_of_an_earlier_term_of_the_same_leader_change_nothing()
     {
@@ -188,7 +188,7 @@ public sealed class ReplicationTests
         Assert.Equal(1, leader.Raft.Peers[0].Match);
     }
 
-    /// <summary>The in-flight window: a slow peer is not buried, and what waits follows when it answers.</summary>
+    /// <summary>The in-flight window keeps a slow peer from being flooded. The waiting entries follow when the peer responds.</summary>
     [Fact]
     public void No_more_than_the_window_is_under_way_to_a_peer()
     {
@@ -201,7 +201,7 @@ public sealed class ReplicationTests
         Assert.Equal(21, leader.Raft.CommitIndex);
     }
 
-    /// <summary>Lost appends are found by the heartbeat's answer, without waiting for more proposals.</summary>
+    /// <summary>The heartbeat response reveals lost appends, without waiting for more proposals.</summary>
     [Fact]
     public void An_append_that_was_lost_is_sent_again_after_a_heartbeat()
     {
@@ -221,7 +221,7 @@ public sealed class ReplicationTests
     }
 
     /// <summary>
-    /// Thesis §6.4.1, invariant R3: a lease may rest on a heartbeat's answer. A node that forgot the term in a crash would not wait that lease out.
+    /// Thesis §6.4.1, invariant R3: a lease may depend on a heartbeat response. A node that forgot the term in a crash would not wait it out.
     /// </summary>
     [Fact]
     public void A_leader_is_confirmed_only_by_a_node_that_will_remember_its_term()

@@ -15,7 +15,7 @@ public sealed class LeaderLeaseTests
         Assert.Equal(At(20), _lease.Until);
     }
 
-    /// <summary>Thesis §6.4.1: a transfer passes the guard that leases rest on.</summary>
+    /// <summary>Thesis §6.4.1: a transfer bypasses the leader protection that leases depend on.</summary>
     [Fact]
     public void A_forfeited_lease_is_not_renewed()
     {

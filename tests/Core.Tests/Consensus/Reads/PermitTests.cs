@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Reads;
 
-/// <summary>Which permit the gate publishes for a node (R7).</summary>
+/// <summary>Covers which permit the gate publishes for a node (R7).</summary>
 public sealed class PermitTests
 {
     private readonly CountedPermit _permit = new();

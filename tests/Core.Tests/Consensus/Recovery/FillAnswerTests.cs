@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>A peer that can read 3:6 to 3:8 behind a gap of its own is asked what precedes one of them (Y5).</summary>
+/// <summary>A peer that can read 3:6 to 3:8 after a gap in its own log is asked for the entries before one of them (Y5).</summary>
 public sealed class FillAnswerTests
 {
     private static readonly LogPiece[] Pieces = [new([Noop(6), Noop(7), Noop(8)])];

@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>How a gap is closed from its upper end, by answers and by the pieces that can be read (Y5).</summary>
+/// <summary>Covers how a gap is closed from its upper end, using responses and the readable pieces of the log (Y5).</summary>
 public sealed class GapClosingTests
 {
     [Fact]

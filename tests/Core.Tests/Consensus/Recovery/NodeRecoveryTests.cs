@@ -13,7 +13,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.Positions;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>What a start makes of the snapshots and the log that it finds (K4, D10, Y4). A snapshot with "!" before it is damaged.</summary>
+/// <summary>Covers how startup handles the snapshots and the log that it finds (K4, D10, Y4). A snapshot prefixed with "!" is corrupt.</summary>
 public sealed class NodeRecoveryTests
 {
     private static readonly LogRecovery Sound = new(new HardState(3, new NodeId(2)), default, IsNew: false, TornBytes: 0);
@@ -137,7 +137,7 @@ public sealed class NodeRecoveryTests
         Assert.Equal(HistoryId.None, Read("", [], Sound).History);
     }
 
-    /// <returns>From which snapshot to where the log goes, why the node recovers, and what has been changed on the disk.</returns>
+    /// <returns>The range from the snapshot to the log's end, the reason for recovery, and the changes made on disk.</returns>
     private string Start(string snapshots, string log, LogRecovery found)
     {
         NodeRecovery start = Read(snapshots, Entries(log), found);
@@ -151,7 +151,7 @@ public sealed class NodeRecoveryTests
         using var files = new FoundSnapshots(snapshots.Split(' ', StringSplitOptions.RemoveEmptyEntries), members, _changes);
         NodeRecovery start = NodeRecovery.Read(log, files, machine, new SessionOptions());
 
-        // The state of the snapshot that the node starts with has been built, and no other is held on to.
+        // Only the state of the snapshot that the node starts with has been built and retained.
         Assert.Equal(start.Snapshot.IsNone ? 0 : 1, machine.OpenRestores);
         Assert.Equal(start.Snapshot, start.Restore is null ? default : files.Loaded[start.Restore]);
         return start;

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>What the members have said of their logs, and which of them is to lead when a loss is accepted (Y3).</summary>
+/// <summary>Covers the members' reports about their logs, and which member is to lead when a loss is accepted (Y3).</summary>
 public sealed class RecoveryReportsTests
 {
     private static readonly Membership Three = new(new NodeId(1), new NodeId(2), new NodeId(3));
@@ -66,7 +66,7 @@ public sealed class RecoveryReportsTests
         Assert.Equal((5, 7), (_reports.LongestOfVoters(members).Index, _reports.LongestOfMembers(members).Index));
     }
 
-    /// <summary>By its own log it is no voter any more, which this node has not heard of (seeds 4003490, 4005672).</summary>
+    /// <summary>According to its own log the node is no longer a voter, which this node does not know yet (seeds 4003490, 4005672).</summary>
     [Fact]
     public void A_voter_that_would_not_lead_is_not_waited_for()
     {
@@ -92,7 +92,7 @@ public sealed class RecoveryReportsTests
         Assert.Equal([new NodeId(3)], _reports.FindMissing(Three));
     }
 
-    /// <summary>The two others had voted for the longest log; then its disk was damaged, and they went on without it (seed 90328).</summary>
+    /// <summary>The two others had voted for the longest log. Then its disk was corrupted, and they continued without it (seed 90328).</summary>
     [Fact]
     public void A_log_that_damage_has_shortened_is_given_up_by_an_operator_only()
     {
@@ -108,7 +108,7 @@ public sealed class RecoveryReportsTests
         Assert.Equal(new LogPosition(4, 201), reports.LongestOfVoters(members));
     }
 
-    /// <summary>Another loss of power takes the ends of logs only, and every node has said so again.</summary>
+    /// <summary>Another power loss removes only the ends of logs, and every node has reported again.</summary>
     [Fact]
     public void A_log_that_has_lost_its_end_again_is_what_it_is_now()
     {
@@ -119,7 +119,7 @@ public sealed class RecoveryReportsTests
         Assert.Equal(new LogPosition(5, 210), reports.LongestOfVoters(new Membership(new NodeId(1), new NodeId(2))));
     }
 
-    /// <summary>Every life of a node counts its questions from 1.</summary>
+    /// <summary>Every incarnation of a node numbers its requests from 1.</summary>
     [Fact]
     public void An_answer_to_a_question_of_an_earlier_life_neither_counts_nor_shuts_out_a_real_one()
     {
@@ -141,7 +141,7 @@ public sealed class RecoveryReportsTests
         Assert.Equal(9, _reports.LongestOfVoters(Three).Index);
     }
 
-    /// <summary>They may have been cut off since, and have committed among themselves.</summary>
+    /// <summary>The nodes may have been cut off since they responded, and have committed entries among themselves.</summary>
     [Fact]
     public void Only_fresh_answers_of_a_whole_quorum_prove_that_nothing_was_committed()
     {

@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>Which reported logs an operator's order gives up, and which members are waited for (Y3).</summary>
+/// <summary>Covers which reported logs an accept-loss request gives up, and which members are waited for (Y3).</summary>
 public sealed class ReportedLogsTests
 {
     private static readonly Membership Four = MembersOf("1 2 3 (4)");

@@ -3,7 +3,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>The edges of the two clocks of a leader.</summary>
+/// <summary>Covers edge cases of a leader's cluster clock and heartbeat timer.</summary>
 public sealed class ClockAndBeatTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>A leader tells the first copy of a forwarded command from later ones (X4).</summary>
+/// <summary>A leader distinguishes the first copy of a forwarded command from later ones (X4).</summary>
 public sealed class ForwardedCopiesTests
 {
     private readonly ForwardedCopies _copies = new();

@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>What a leader knows of one peer, through probing, pipelining and snapshots.</summary>
+/// <summary>Covers a leader's record of one peer during probing, pipelining and snapshot transfers.</summary>
 public sealed class PeerProgressTests
 {
     private static readonly SnapshotId Snapshot = new(At(1, 20), 1000, 1);
@@ -176,7 +176,7 @@ public sealed class PeerProgressTests
         Assert.True(peer.IsReplaced);
     }
 
-    /// <summary>Next is 11. A probe is under way; or 5 is matched and two messages are; or a snapshot has taken their place.</summary>
+    /// <summary>Next is 11. Either a probe is in flight, or 5 is matched and two messages are in flight, or a snapshot has replaced them.</summary>
     private static PeerProgress In(ReplicationState state)
     {
         var peer = new PeerProgress(N2, new RaftOptions());

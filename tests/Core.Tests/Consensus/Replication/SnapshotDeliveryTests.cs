@@ -7,7 +7,9 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>The leader is patient for 1,000 ms, or 100 ms in a hurry. Its store has 800 bytes, and it has sent the first 100 bytes of the state at entry 9.</summary>
+/// <summary>
+/// The stall timeout is 1,000 ms, or 100 ms if urgent. The leader's store has 800 bytes, and it has sent 100 bytes of the state at entry 9.
+/// </summary>
 public sealed class SnapshotDeliveryTests
 {
     private const long CommitIndex = 20;

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>Where a transfer goes on, and when it asks the peer again.</summary>
+/// <summary>Covers where a transfer resumes, and when it asks the peer for its progress again.</summary>
 public sealed class SnapshotTransferTests
 {
     private static readonly TimeSpan Patience = Ms(100);

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>A transfer with the default settings over a link that has a width, and keeps the order of what it carries.</summary>
+/// <summary>Runs a transfer with the default settings over a link that has limited bandwidth and delivers in order.</summary>
 public sealed class ThinLinkTests
 {
     private const int StateBytes = 20 << 20;

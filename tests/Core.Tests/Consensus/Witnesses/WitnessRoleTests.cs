@@ -10,7 +10,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Witnesses;
 
-/// <summary>What a leader sends to a witness, and which node takes entries without data (W1, W2).</summary>
+/// <summary>Covers what a leader sends to a witness, and which nodes accept entries without data (W1, W2).</summary>
 public sealed class WitnessRoleTests
 {
     [Fact]

@@ -23,7 +23,7 @@ internal static class Batches
         return batch;
     }
 
-    /// <summary>A batch that has one thing and nothing else.</summary>
+    /// <summary>Creates a batch that contains only the named part.</summary>
     public static PersistBatch Only(string part)
     {
         var batch = new PersistBatch();

@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>Which cuts and drops overtake a batch that finds no room (D7, D9).</summary>
+/// <summary>Covers which truncations and drops overtake a batch that waits for free space (D7, D9).</summary>
 public sealed class LogWorkOvertakingTests : IDisposable
 {
     private const int TooLong = 1000;

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>When the work of a log is due, when it looks for room, and how it ends.</summary>
+/// <summary>Covers when log work is due, when it measures free space, and how it ends.</summary>
 public sealed class LogWorkScheduleTests : IDisposable
 {
     private static readonly TimeSpan Now = TimeSpan.FromSeconds(100);
@@ -32,7 +32,7 @@ public sealed class LogWorkScheduleTests : IDisposable
         (Options with { FullRetryInterval = Tick, WriteBytesMax = 1, RoomLookBytes = 1 }).Validate();
     }
 
-    /// <summary>The next look is due after eight intervals of a full device.</summary>
+    /// <summary>The next measurement of free space is due after eight times the retry interval for a full device.</summary>
     [Theory]
     [InlineData(true, 0, null)]
     [InlineData(true, 20, 20)]

@@ -23,7 +23,7 @@ public sealed class LogWorkTests : IDisposable
         Assert.False(work.IsDue(_now));
     }
 
-    /// <summary>A node that refuses commands for want of room writes nothing, and would not be told of it.</summary>
+    /// <summary>A node that rejects commands for lack of space writes nothing, so it would otherwise never learn of the change.</summary>
     [Fact]
     public void Room_that_others_make_or_take_is_noticed_without_a_write()
     {
@@ -41,7 +41,7 @@ public sealed class LogWorkTests : IDisposable
         Assert.True(work.NextAt - _now >= Retry);
     }
 
-    /// <summary>What it has taken is of the room that is kept for it.</summary>
+    /// <summary>The space that the snapshot has used comes out of the space that is reserved for it.</summary>
     [Fact]
     public void A_snapshot_under_way_does_not_make_the_log_full()
     {
@@ -134,7 +134,7 @@ public sealed class LogWorkTests : IDisposable
         _log.Room = 0;
         Assert.True(work.Step(_now).Refused);
 
-        // What is on disk from 6 on is not what the snapshot covers: without what precedes it, it would be taken for what follows the snapshot.
+        // The entries on disk from 6 on are not those that the snapshot covers. Without the earlier ones, they would seem to follow the snapshot.
         Assert.Equal(["drop 6", "cut 6", "drop 6", "sync"], _log.Calls);
     }
 
@@ -154,7 +154,7 @@ public sealed class LogWorkTests : IDisposable
         Assert.Equal(["term 3, cut 1", "term 3, cut 1, 31..31", "sync"], _log.Calls);
     }
 
-    /// <summary>A snapshot has come and taken the log's place, and with that the node has recovered (seed 94393).</summary>
+    /// <summary>A received snapshot has replaced the log, which ended the node's recovery (seed 94393).</summary>
     [Fact]
     public void A_cut_that_ends_a_recovery_makes_room_too()
     {
@@ -195,14 +195,14 @@ public sealed class LogWorkTests : IDisposable
         work.Add(taken);
         Assert.Equal(new LogStep(1, Synced: true, Refused: false), work.Step(_now));
 
-        // What is under way still fits; new commands should not come.
+        // Commands in flight still fit, but new ones should not be admitted.
         Assert.True(work.IsFull);
         PersistBatch refused = Entries(2, first: 2, count: 1, bytes: 900);
         (refused.LeavesFree, refused.FullBelow) = (4_000, 4_800);
         work.Add(refused);
         Assert.True(work.Step(_now).Refused);
 
-        // A snapshot has been written: it is looked at again by itself.
+        // A snapshot has been written, and free space is measured again automatically.
         _log.Room = 9_000;
         Assert.False(work.IsDue(_now));
         Assert.Equal(2, work.Step(_now += Retry).Ticket);
@@ -298,7 +298,9 @@ public sealed class LogWorkTests : IDisposable
         Assert.Equal(["1..2", "sync", "3..4", "5..5", "sync"], _log.Calls);
     }
 
-    /// <summary>The log is cut so that a later drop can go further, and what had been written of the first batch is gone with that.</summary>
+    /// <summary>
+    /// The log is truncated so that a later drop can go further, which removes the part of the first batch that was already written.
+    /// </summary>
     [Fact]
     public void A_large_batch_begins_anew_when_the_log_is_cut_under_it()
     {
@@ -326,7 +328,7 @@ public sealed class LogWorkTests : IDisposable
         Assert.True(_log.LargestWrite <= 16 << 20);
     }
 
-    /// <summary>Until the last part is written, something else may be where it is committed (D11).</summary>
+    /// <summary>Until the last part is written, the disk may hold different entries at the committed indexes (D11).</summary>
     [Fact]
     public void Only_the_last_part_of_a_batch_tells_what_is_committed()
     {

@@ -6,12 +6,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>Has so much room, and remembers what was asked of it.</summary>
+/// <summary>A fake log with a configurable amount of free space, which records its calls.</summary>
 internal sealed class RoomyLog : ILogStorage
 {
     public List<string> Calls { get; } = [];
 
-    /// <summary>What each write that was taken has said of it.</summary>
+    /// <summary>The commit index of each accepted write.</summary>
     public List<long> Committed { get; } = [];
 
     public long Room { get; set; } = long.MaxValue / 2;
@@ -25,10 +25,10 @@ internal sealed class RoomyLog : ILogStorage
         }
     }
 
-    /// <summary>How often it was asked for <see cref="FreeBytes"/>.</summary>
+    /// <summary>The number of times that <see cref="FreeBytes"/> was read.</summary>
     public int Looks { get; private set; }
 
-    /// <summary>It cannot tell how much room it has.</summary>
+    /// <summary>Whether the log is unable to measure its free space.</summary>
     public bool IsBoundless { get; set; }
 
     public long RoomOfDrop { get; set; }

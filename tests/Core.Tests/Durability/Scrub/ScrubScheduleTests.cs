@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Scrub;
 
-/// <summary>When the next piece of what is on disk is read again.</summary>
+/// <summary>Covers when the scrub reads the next piece of the data on disk.</summary>
 public sealed class ScrubScheduleTests
 {
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(100);

@@ -10,14 +10,14 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Snapshots;
 
-/// <summary>A snapshot that a node does not take over changes nothing of what it owes or is (Y4, W1).</summary>
+/// <summary>A snapshot that a node does not install changes neither the node's pending work nor its role (Y4, W1).</summary>
 public sealed class RefusedSnapshotTests
 {
     private static readonly SnapshotId Sent = new(new LogPosition(1, 20), 100, 7);
 
     private readonly List<SnapshotRequest> _requests = [];
 
-    /// <summary>No leader of this term has sent the other one, so it is refused. That it may be damaged as well is of no account.</summary>
+    /// <summary>No leader of this term has sent the other snapshot, so it is rejected. Whether it is also corrupt does not matter.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Snapshots;
 
-/// <summary>Until a snapshot is whole, the log stays in memory.</summary>
+/// <summary>The log stays in memory until a snapshot is complete.</summary>
 public sealed class SnapshotPaceTests
 {
     [Theory]

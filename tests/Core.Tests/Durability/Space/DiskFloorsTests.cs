@@ -5,7 +5,7 @@ using FsCheck.Xunit;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>A full disk never blocks its own way out (D7), whatever the sizes of the reserve, the state and the log.</summary>
+/// <summary>A full disk never blocks the operations that free space (D7), whatever the sizes of the reserve, the state and the log.</summary>
 public sealed class DiskFloorsTests
 {
     /// <summary>Every order of magnitude up to a petabyte is as likely as the next.</summary>

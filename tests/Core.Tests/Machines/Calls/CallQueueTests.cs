@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine.Core.Tests.Calls;
 
-/// <summary>Calls run side by side, none starves, and an outcome that the log refuses waits (U12).</summary>
+/// <summary>Calls run concurrently, none starves, and an outcome that the log rejects waits (U12).</summary>
 public sealed class CallQueueTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

@@ -9,7 +9,7 @@ internal sealed record Charge(int Order, int Cents) : ICall<Receipt>;
 
 internal sealed record Receipt(string Number);
 
-/// <summary>Sets the timer "offer" at a date if there is one, and else after the delay.</summary>
+/// <summary>Sets the timer with this name for the date if there is one, and otherwise after the delay.</summary>
 internal sealed record Offer(string Name, TimeSpan Delay = default, DateTimeOffset? Date = null) : ICommand<bool>;
 
 internal sealed record Withdraw(string Name) : ICommand<bool>;

@@ -6,7 +6,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
-/// <summary>Snapshots of single values. The tests run with invariant globalization, so the rules are told that they do not.</summary>
+/// <summary>Snapshots of single values. The tests run with invariant globalization, so by default the rules are set as if they did not.</summary>
 internal static class Documents
 {
     public static JsonFormat<T> Format<T>(T initial, int version = 0, JsonSerializerOptions? options = null, bool isInvariant = false) =>
@@ -29,7 +29,7 @@ internal static class Documents
 
     public static T Restore<T>(this JsonFormat<T> format, string text) => format.Restore([[1, .. Encoding.UTF8.GetBytes(text)]]);
 
-    /// <summary>Through a snapshot whose pieces split every value.</summary>
+    /// <summary>Copies a state through a snapshot whose pieces split every value.</summary>
     public static T Copy<T>(this JsonFormat<T> format, T state) => format.Restore(format.Pieces(state, pieceBytes: 3));
 
     public static List<string> Warnings<T>(this JsonFormat<T> format)

@@ -10,7 +10,7 @@ using Counts = System.Collections.Immutable.ImmutableSortedDictionary<string, in
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
-/// <summary>A program that sees no fields, as under Native AOT, keeps the runtime's rules. A real one runs in .ci/test-packages.sh.</summary>
+/// <summary>An application that cannot see fields, as under Native AOT, keeps the runtime's rules. A real one runs in .ci/test-packages.sh.</summary>
 public sealed class NativeRulesTests
 {
     private static readonly Counts Ordinal = Counts.Empty.WithComparers(StringComparer.Ordinal);

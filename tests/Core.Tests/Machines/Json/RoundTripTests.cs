@@ -6,7 +6,9 @@ using DEngine.Core.StateMachine.Json;
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
-/// <summary>What counts as the same when it comes back from JSON (U4). A converter lets each test say what comes back.</summary>
+/// <summary>
+/// Covers which values count as unchanged by a JSON round trip (U4). A converter lets each test choose the value that is read back.
+/// </summary>
 public sealed class RoundTripTests
 {
     private const string Changed = " comes back with another value";

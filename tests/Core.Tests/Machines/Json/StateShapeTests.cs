@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine.Json;
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
-/// <summary>Which types a state may have, and what the engine makes of an application's options (U4).</summary>
+/// <summary>Covers which types a state may have, and how the engine uses an application's options (U4).</summary>
 public sealed class StateShapeTests
 {
     private readonly JsonSerializerOptions _options = JsonOptions.Strict(new JsonSerializerOptions());

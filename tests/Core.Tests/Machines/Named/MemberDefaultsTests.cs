@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.Tests.StateMachine.Named;
 
-/// <summary>Which changes of a program count as a changed default.</summary>
+/// <summary>Covers which changes to an application count as a changed default.</summary>
 public sealed partial class MemberDefaultsTests
 {
     [JsonConverter(typeof(JsonStringEnumConverter<Size>))]

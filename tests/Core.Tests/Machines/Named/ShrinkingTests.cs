@@ -4,7 +4,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.StateMachine.Named;
 
-/// <summary>Which commands are accepted when memory is short.</summary>
+/// <summary>Covers which commands are accepted when memory is low.</summary>
 public sealed class ShrinkingTests
 {
     [Theory]

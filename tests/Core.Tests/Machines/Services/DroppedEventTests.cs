@@ -4,7 +4,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>What a reader that sees only news is told once its position has been dropped. The service keeps three events.</summary>
+/// <summary>Covers the result for a reader that sees only news events, once its position has been dropped. The service keeps three events.</summary>
 public sealed class DroppedEventTests
 {
     private LoneService _board = new(new Board());

@@ -3,7 +3,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Tests.StateMachine.Services;
 
-/// <summary>One caller's idempotency keys neither keep another's out nor push them out.</summary>
+/// <summary>One caller's idempotency keys neither block nor evict another caller's.</summary>
 public sealed class KeyOwnerTests
 {
     private static readonly IdempotencyBounds Bounds = IdempotencyBounds.Default with { BytesMax = 100_000 };
@@ -42,7 +42,7 @@ public sealed class KeyOwnerTests
         string[] KeysAfter(RememberedKeys keys) => [.. keys.With(large, Bounds, FeatureLevel.Fifth).All.Select(static key => key.Key)];
     }
 
-    /// <returns>How many were taken before the first refusal.</returns>
+    /// <returns>The number of keys that were accepted before the first rejection.</returns>
     private int Flood(string user, int seconds, FeatureLevel level) => Enumerable.Range(0, 10_000).TakeWhile(_ => TrySend(user, seconds, level) is not null).Count();
 
     private string? TrySend(string user, int seconds, FeatureLevel level)

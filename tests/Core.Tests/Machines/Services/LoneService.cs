@@ -7,7 +7,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>One replica of a service, which a test gives its entries.</summary>
+/// <summary>One replica of a service, whose entries come from the test.</summary>
 internal sealed class LoneService(IStateMachine machine)
 {
     public ServiceCore Core { get; } = ServiceCore.Adopt(machine)!;
@@ -15,8 +15,8 @@ internal sealed class LoneService(IStateMachine machine)
     public ApplyContext Context { get; set; } = new(0) { Level = FeatureLevel.Fifth, History = 7, DateMs = 1 };
 
     /// <param name="message">The name of the command.</param>
-    /// <param name="json">Single quotes stand for double ones.</param>
-    /// <param name="key">Empty: none.</param>
+    /// <param name="json">The command's JSON, with single quotes in place of double quotes.</param>
+    /// <param name="key">The idempotency key, or an empty string for none.</param>
     public ServiceReply Send(string message, string json, string key = "")
     {
         var call = new ServiceCommand.Call(message, key, Encoding.UTF8.GetBytes(json.Replace('\'', '"')), IsRemote: false);
@@ -41,7 +41,7 @@ internal sealed class LoneService(IStateMachine machine)
         return pieces;
     }
 
-    /// <summary>Another replica, which has only this one's snapshot.</summary>
+    /// <summary>Creates another replica that has only this one's snapshot.</summary>
     public LoneService RestoredIn(IStateMachine empty)
     {
         IStateRestore restore = empty.BeginRestore();

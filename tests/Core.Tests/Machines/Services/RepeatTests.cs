@@ -6,7 +6,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>Which commands with one idempotency key are a repeat.</summary>
+/// <summary>Covers which commands with the same idempotency key count as a retry.</summary>
 public sealed partial class RepeatTests
 {
     [Theory]
@@ -127,7 +127,7 @@ public sealed partial class RepeatTests
 
     private sealed record Cash : Means;
 
-    /// <summary>Its caller's process gives it a new mark each time.</summary>
+    /// <summary>A command whose initializer gives each instance a new mark.</summary>
     [MessageName("Buy")]
     private sealed record MarkedBuy : ICommand<int>
     {
@@ -152,7 +152,7 @@ public sealed partial class RepeatTests
     [JsonSerializable(typeof(NewBuy)), JsonSerializable(typeof(int))]
     private sealed partial class BuyContext : JsonSerializerContext;
 
-    /// <summary>Its reply counts the commands that it has run.</summary>
+    /// <summary>A service that replies with the number of commands that it has run.</summary>
     private sealed class Till<TCommand> : ReplicatedService<int>
         where TCommand : ICommand<int>
     {

@@ -9,7 +9,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.Applying;
 
-/// <summary>What an applier keeps beside the state machine: the time, the sessions, the digests, and whether it has data at all.</summary>
+/// <summary>Covers what an applier keeps in addition to the state machine: the time, the sessions, the digests, and whether it has data.</summary>
 public sealed class AppliedStateTests : IDisposable
 {
     private readonly TracedMachine _machine = new();
@@ -115,7 +115,7 @@ public sealed class AppliedStateTests : IDisposable
         Assert.Equal((2, "x"), (machine.Published, Assert.Single(machine.State)));
     }
 
-    /// <summary>Nodes of different versions compare it.</summary>
+    /// <summary>Nodes of different versions compare this digest.</summary>
     [Fact]
     public void The_digest_of_everything_is_that_of_index_sessions_and_state()
     {

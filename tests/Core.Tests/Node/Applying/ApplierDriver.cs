@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Feeds an applier with entries, each with the next index, and keeps what came of the last one.</summary>
+/// <summary>Feeds an applier with entries, each with the next index, and keeps the reply to the last one.</summary>
 internal sealed class ApplierDriver(IStateMachine stateMachine, int sessionsMax = 10, int window = 4)
 {
     internal Applier Applier { get; } = new(stateMachine, new SessionOptions { SessionsMax = sessionsMax, RememberedRepliesMax = window });

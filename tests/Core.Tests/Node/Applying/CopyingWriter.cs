@@ -2,14 +2,14 @@ using System.Buffers;
 
 namespace DEngine.Core.Tests.StateMachine.Applying;
 
-/// <summary>Lends memory that is not clean, and takes the bytes when it is advanced: what is written later is lost.</summary>
+/// <summary>Hands out dirty memory, and copies the bytes when it is advanced, so that later writes to that memory are lost.</summary>
 internal sealed class CopyingWriter : IBufferWriter<byte>
 {
     private byte[] _lent = [];
 
     public List<byte> Written { get; } = [];
 
-    /// <summary>What each call writes, until one says that there is no more.</summary>
+    /// <summary>Returns the bytes that each call writes, until a call returns false.</summary>
     public static List<byte[]> Pieces(Func<IBufferWriter<byte>, bool> writeNext)
     {
         List<byte[]> pieces = [];

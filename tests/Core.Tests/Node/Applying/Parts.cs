@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Tests.StateMachine.Applying;
 
-/// <summary>Bytes and digests as docs/internals/snapshot-format.md lists them, one part after the other.</summary>
+/// <summary>Builds bytes and digests part by part, as docs/internals/snapshot-format.md lists them.</summary>
 internal static class Parts
 {
     public static byte[] Bytes(params object[] parts) => [.. parts.SelectMany(BytesOf)];

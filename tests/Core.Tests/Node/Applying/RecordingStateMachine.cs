@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Writes down what it is told to apply. Replies with the index, so that a remembered reply cannot be taken for a fresh one.</summary>
+/// <summary>Records the commands that it applies. Replies with the index, so that a remembered reply cannot be mistaken for a fresh one.</summary>
 internal sealed class RecordingStateMachine : IStateMachine
 {
     internal List<(long Index, byte[] Command)> Applied { get; } = [];

@@ -5,7 +5,8 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Core.Tests.StateMachine.Applying;
 
 /// <summary>
-/// Its state is its commands, each of which it emits, echoes and saves as one piece. It refuses "?", and cannot save "unfit". Its digests are never 0.
+/// A state machine whose state is its commands, each of which it emits, echoes and saves as one piece. It rejects "?", and cannot save
+/// "unfit". Its digests are never 0.
 /// </summary>
 internal sealed class TracedMachine : IStateMachine, IDisposable
 {

@@ -17,7 +17,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>Whole nodes with directories, addresses and files. A frame arrives at once if its sender's route leads to the target. n1 leads at first.</summary>
+/// <summary>Complete nodes with directories, addresses and files. Frames arrive immediately if a route leads to the target. n1 leads first.</summary>
 internal sealed class AddressedCluster
 {
     public static readonly RaftOptions Options = new() { StaleLearnerTimeout = TimeSpan.FromSeconds(10) };
@@ -29,19 +29,19 @@ internal sealed class AddressedCluster
     private ulong _directories;
 
     /// <param name="voters">n1 to n{voters} form the cluster.</param>
-    /// <param name="edits">What their files say otherwise than the log will.</param>
+    /// <param name="edits">The members that the nodes' files list differently from the log.</param>
     public AddressedCluster(int voters, params Member[] edits)
         : this(voters, FeatureLevel.Newest, edits)
     {
     }
 
-    /// <summary>The same with n1 on a program that knows only that feature level.</summary>
+    /// <summary>Creates a cluster in which n1 runs a release whose newest feature level is the given one.</summary>
     public AddressedCluster(int voters, FeatureLevel levelOfFirst, params Member[] edits)
         : this(voters, Options with { KnownLevel = levelOfFirst }, edits)
     {
     }
 
-    /// <summary>The same with other options at n1.</summary>
+    /// <summary>Creates a cluster in which n1 has different options.</summary>
     public AddressedCluster(int voters, RaftOptions ofFirst, params Member[] edits)
         : this(voters, ofFirst, edits, static (_, options) => options)
     {
@@ -66,24 +66,24 @@ internal sealed class AddressedCluster
     public static Member Named(uint id, MembershipRole role, MemberAttributes attributes = default) =>
         new(new NodeId(id), role, Attributes: attributes, Address: $"n{id}:1");
 
-    /// <summary>A node starts on a new directory; its file lists the founders, and itself as a learner.</summary>
+    /// <summary>Starts a node on a new directory. Its file lists the founders, and the node itself as a learner.</summary>
     public Host StartLearner(uint id, MemberAttributes attributes = default)
     {
         Member[] file = [.. _founders, Named(id, MembershipRole.Learner, attributes)];
         return Start(new NodeId(id), file, file, Options);
     }
 
-    /// <summary>A founder comes back on a new directory.</summary>
+    /// <summary>Restarts a founder on a new directory.</summary>
     public Host Wipe(uint id, RaftOptions? options = null) => Start(new NodeId(id), _founders, _founders, options ?? Options);
 
-    /// <summary>The same at another address.</summary>
+    /// <summary>Restarts a founder on a new directory at another address.</summary>
     public Host WipeAndMove(uint id, string address)
     {
         Member[] file = [.. _founders.Select(member => member.Id.Value == id ? member with { Address = address } : member)];
         return Start(new NodeId(id), file, file, Options);
     }
 
-    /// <summary>A node that was replaced by another one runs again.</summary>
+    /// <summary>Runs a node again that another one had replaced.</summary>
     public void PutBack(Host host) => _hosts[host.Node.Id] = host;
 
     public OrderResult Order(uint at, MemberOrder order)
@@ -108,7 +108,7 @@ internal sealed class AddressedCluster
         }
     }
 
-    /// <summary>A message arrives, which its sender need not have sent.</summary>
+    /// <summary>Delivers a message, which its sender need not have sent.</summary>
     public void Deliver<TMessage>(uint from, uint to, TMessage message)
         where TMessage : struct, IPeerMessage<TMessage>
     {
@@ -151,7 +151,7 @@ internal sealed class AddressedCluster
 
         public List<NodeEvent> Events { get; } = [];
 
-        /// <summary>Whether it has arrived or not.</summary>
+        /// <summary>The messages that the node has sent, whether or not they arrived.</summary>
         public List<(NodeId To, MessageKind Kind)> Sent { get; } = [];
 
         public List<CommandStatus> Commands { get; } = [];

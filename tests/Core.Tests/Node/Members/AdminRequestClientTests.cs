@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>An order is carried from any node to the leader, and to the next one (Z12).</summary>
+/// <summary>An admin request is forwarded from any node to the leader, and then to the next leader (Z12).</summary>
 public sealed class AdminRequestClientTests
 {
     private static readonly NodeId N1 = new(1);

@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>A leader decides an order by what it has heard since the order came, and acts once on each token (Z12).</summary>
+/// <summary>A leader decides an admin request from the responses received since it arrived, and acts once on each token (Z12).</summary>
 public sealed class AdminRequestServerTests
 {
     private static readonly NodeId N1 = new(1);
@@ -152,7 +152,7 @@ public sealed class AdminRequestServerTests
         Assert.Equal(reports, desk.Events.OfType<JoinFailed>().Count());
     }
 
-    /// <summary>n1 leads and serves orders; each request brings the token of the answer before.</summary>
+    /// <summary>n1 leads and serves admin requests. Each request carries the token of the previous response.</summary>
     private sealed class Desk
     {
         private readonly AdminRequestServer _server;

@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>The leader judges what a follower passes on, whatever that follower has believed of its caller (A1).</summary>
+/// <summary>The leader authorizes what a follower forwards, regardless of what that follower concluded about the caller (A1).</summary>
 public sealed class CallerTests
 {
     private AddressedCluster _cluster = new(voters: 3);

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>A member that answers with an empty directory is replaced without an operator, where the leader's setting says so (Z15).</summary>
+/// <summary>A member that responds from an empty directory is replaced without an operator, if the leader's setting allows it (Z15).</summary>
 public sealed class EmptyMemberTests
 {
     private static readonly RaftOptions Healing = AddressedCluster.Options with { ReplaceEmptyAfter = TimeSpan.FromSeconds(5) };

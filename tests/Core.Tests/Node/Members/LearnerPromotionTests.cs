@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>What a leader does about promotable learners by itself (Z13). They may lack two entries, and are stale after ten seconds.</summary>
+/// <summary>Covers how a leader handles promotable learners by itself (Z13). They may lack two entries, and are stale after ten seconds.</summary>
 public sealed class LearnerPromotionTests
 {
     [Theory]

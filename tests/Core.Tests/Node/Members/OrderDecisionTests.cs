@@ -12,7 +12,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>What a leader answers to each order, by what it knows of the nodes that the order needs (Z12).</summary>
+/// <summary>Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12).</summary>
 public sealed class OrderDecisionTests
 {
     [Fact]
@@ -195,7 +195,7 @@ public sealed class OrderDecisionTests
         Assert.Equal([(N2, new JoinProbe(7, "n1:1", isReadOnly, isPromotable, isWitness))], n1.Take<JoinProbe>());
     }
 
-    /// <summary>Asks n1 about one order, each time with the token of the answer before.</summary>
+    /// <summary>Sends one admin request to n1 repeatedly, each time with the token of the previous response.</summary>
     private sealed class Desk
     {
         private readonly MemberOrder _order;
@@ -227,7 +227,7 @@ public sealed class OrderDecisionTests
             return response.Answer;
         }
 
-        /// <summary>The first decision, after these peers have answered the round that follows the order.</summary>
+        /// <summary>Returns the first decision, after these peers have responded to the round that follows the request.</summary>
         public OrderAnswer Confirm(params ReadOnlySpan<uint> answering)
         {
             Assert.Equal(OrderStatus.Confirming, Ask().Status);

@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Orders;
 
-/// <summary>When the requests of an order leave, where they go, and how the order ends (Z12).</summary>
+/// <summary>Covers when and where the messages of an admin request are sent, and how the admin request ends (Z12).</summary>
 public sealed class OrderRequestTests
 {
     private static readonly MemberOrder Order = MemberOrder.Transfer(N3);

@@ -7,7 +7,7 @@ namespace DEngine.Core.Tests.Orders;
 /// <summary>A member comes back on an empty directory, and with a release that is too old for the cluster.</summary>
 public sealed class OutdatedReplacementTests
 {
-    /// <summary>A node also stops asking for votes once any member has told it that its directory is not the member's.</summary>
+    /// <summary>A node also stops requesting votes once any member has notified it that its directory is not the member's.</summary>
     [Fact]
     public void Replace_names_the_old_program_of_a_node_that_asks_for_no_votes()
     {

@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
 
-/// <summary>A leader's service writes in its term only, and an order that ends the term waits for the service.</summary>
+/// <summary>A leader service writes only in its term, and an admin request that ends the term waits for the service.</summary>
 public sealed class FencedOperationTests
 {
     private readonly TimedCluster _cluster = new();

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
 
-/// <summary>Slow commands cost no leader its office, and no caller its certainty. All times are simulated.</summary>
+/// <summary>Slow commands cause no change of leader and no unknown outcome. All times are simulated.</summary>
 public sealed class SlowCommandTests
 {
     private readonly TimedCluster _cluster = new();

@@ -20,8 +20,8 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.Tests.Pacing;
 
 /// <summary>
-/// Three whole nodes in simulated time. A command says how long it takes to check and to apply, and its node does nothing else for that time. A sync takes a
-/// millisecond, and by default so does a frame.
+/// Three complete nodes in simulated time. A command specifies how long it takes to check and to apply, and its node does nothing else for
+/// that time. A sync takes a millisecond, and by default so does a frame.
 /// </summary>
 internal sealed class TimedCluster
 {
@@ -33,7 +33,7 @@ internal sealed class TimedCluster
     private readonly string[] _machineNames;
     private TimeSpan _disksResumeAt;
 
-    /// <param name="options">Of every node.</param>
+    /// <param name="options">The options of every node.</param>
     /// <param name="latency">How long a frame takes.</param>
     /// <param name="hasIdentities">Whether the nodes form a cluster at the newest feature level, and so compare their state machines.</param>
     /// <param name="hasSecondMachine">Whether the nodes have a second state machine, for <see cref="Host.BurstForSecondMachine"/>.</param>
@@ -76,7 +76,7 @@ internal sealed class TimedCluster
         }
     }
 
-    /// <summary>An operation, and what has become of it.</summary>
+    /// <summary>An operation and its outcome.</summary>
     internal sealed class Call(ulong token, TimeSpan madeAt)
     {
         public ulong Token => token;
@@ -102,7 +102,7 @@ internal sealed class TimedCluster
         private readonly PriorityQueue<Action<TimeSpan>, (TimeSpan At, long Number)> _inbox = new();
         private readonly List<Call> _calls = [];
 
-        /// <summary>Ahead of the cluster's time while the node is busy.</summary>
+        /// <summary>This node's clock, which is ahead of the cluster's time while the node is busy.</summary>
         private TimeSpan _clock;
         private long _arrivals;
 

@@ -10,7 +10,7 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>A leader of three, whose followers acknowledge only when the test says so.</summary>
+/// <summary>Tests the leader of three nodes, whose followers acknowledge only when the test makes them.</summary>
 public sealed class QuotaCheckTests
 {
     private readonly ScriptedNode _leader = new(
@@ -84,7 +84,7 @@ public sealed class QuotaCheckTests
 
     private RejectionCause? Put(string key, ulong sequence) => Submit(PayloadOf(key, sequence));
 
-    /// <returns>Null: it has entered the log.</returns>
+    /// <returns>The cause of the rejection, or null if the command has entered the log.</returns>
     private RejectionCause? Submit(ReadOnlyMemory<byte> payload)
     {
         _leader.Node.SubmitCommand(++_token, EntryKind.Command, payload, _leader.Now);

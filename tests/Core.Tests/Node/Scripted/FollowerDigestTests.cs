@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>What a follower makes of the digests of others (S2).</summary>
+/// <summary>Covers how a follower handles the digests of other nodes (S2).</summary>
 public sealed class FollowerDigestTests
 {
     private const ulong Other = 77;
@@ -218,7 +218,7 @@ public sealed class FollowerDigestTests
         Assert.Equal(2, node.Node.DoubtIndex);
     }
 
-    /// <summary>The leader has said that a majority has another digest at entry 2 of 3.</summary>
+    /// <summary>Returns a follower whose leader has reported that a majority has a different digest at entry 2 of 3.</summary>
     private static ScriptedNode Accused(int voters)
     {
         ScriptedNode node = Following(entries: 3, members: Voters(voters));

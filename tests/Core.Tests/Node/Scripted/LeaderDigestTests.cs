@@ -8,12 +8,12 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>What a leader tells of its digest, and what it makes of the reports (S2).</summary>
+/// <summary>Covers how a leader announces its digest, and how it handles the reports (S2).</summary>
 public sealed class LeaderDigestTests
 {
     private const ulong Other = 77;
 
-    /// <summary>Below the interval of heartbeats, so that it is the next deadline.</summary>
+    /// <summary>The digest interval. It is shorter than the heartbeat interval, so that it is the next deadline.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     private static readonly NodeOptions Options = Usual with { DigestInterval = Interval };

@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Which commands a node takes, and what their clients hear (X1, X4, S3).</summary>
+/// <summary>Covers which commands a node accepts, and the results that their clients get (X1, X4, S3).</summary>
 public sealed class NodeCommandTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>A command on its way from a follower to the leader and back. Its frame may come twice, so few refusals are certain (X4).</summary>
+/// <summary>Covers a command forwarded from a follower to the leader. Its frame may arrive twice, so few rejections are certain (X4).</summary>
 public sealed class NodeForwardingTests
 {
     [Fact]

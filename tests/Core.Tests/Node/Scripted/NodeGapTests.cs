@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Which gaps of its log a node asks its peers about, what it makes of the answers, and what it answers itself (Y5).</summary>
+/// <summary>Covers which log gaps a node asks its peers to fill, how it handles their responses, and how it responds itself (Y5).</summary>
 public sealed class NodeGapTests
 {
     private static readonly TimeSpan Interval = Usual.Raft.ElectionTimeoutMin;
@@ -196,7 +196,7 @@ public sealed class NodeGapTests
         Assert.Empty(witness.Take<FillAnswer>());
     }
 
-    /// <summary>The log is 1:1 1:2, and these pieces can be read behind it.</summary>
+    /// <summary>Creates a node whose log is 1:1 1:2, with these readable pieces after it.</summary>
     private static ScriptedNode Damaged(string pieces, bool mayBeFilled = true, RaftOptions? options = null) =>
         new(Usual with { Raft = options ?? Usual.Raft }, change: start =>
         {
@@ -205,14 +205,14 @@ public sealed class NodeGapTests
             return start with { HardState = reached, Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = mayBeFilled };
         });
 
-    /// <summary>Node 3 gives what is between the first and the last of these entries.</summary>
+    /// <summary>Has node 3 respond with the entries between the first and the last of these.</summary>
     private static void Answer(ScriptedNode node, string run)
     {
         Entry[] entries = Entries(run);
         node.Receive(3, new FillAnswer(entries[^1].Position, entries[0].Position, entries.Length - 2), new(entries.AsSpan(1..^1)));
     }
 
-    /// <summary>The entries before which node 2 is asked in the next round of questions.</summary>
+    /// <summary>Returns the anchor entries of the next round of repair requests to node 2.</summary>
     private static string NextAnchors(ScriptedNode node)
     {
         node.Now += Interval;
@@ -220,7 +220,7 @@ public sealed class NodeGapTests
         return string.Join(' ', node.Take<FillRequest>().Where(sent => sent.To == 2).Select(sent => sent.Message.Anchor));
     }
 
-    /// <returns>Where the log ends then.</returns>
+    /// <returns>The last position of the log afterwards.</returns>
     private static LogPosition AcceptLoss(ScriptedNode node)
     {
         Assert.Equal(LossOutcome.Accepted, node.Node.AcceptLoss(node.Now, new NodeId(2), new NodeId(3)).Outcome);

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Commands that the node's own session carries through.</summary>
+/// <summary>Covers commands that run in the node's own session.</summary>
 public sealed class NodeOperationTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
@@ -99,7 +99,7 @@ public sealed class NodeOperationTests
         Assert.Equal([(1, OperationOutcome.NoLeader)], follower.Operations);
     }
 
-    /// <summary>A node that has lost a file of its log stops so, and saves what it has applied by then: a later write would be in no file.</summary>
+    /// <summary>A node that has lost a log file stops this way, and saves what it has applied so far. A later write would be in no file.</summary>
     [Fact]
     public void A_node_that_stops_answers_the_operations_that_wait_and_refuses_later_ones()
     {

@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>The start of a node, and the order of a pass.</summary>
+/// <summary>Covers the startup of a node, and the order of the steps in a pass.</summary>
 public sealed class NodePassTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>When a node lets a read be served, and when it refuses one (R5, S3).</summary>
+/// <summary>Covers when a node serves a read, and when it rejects one (R5, S3).</summary>
 public sealed class NodeReadTests
 {
     [Fact]

@@ -11,7 +11,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>When a node saves a snapshot: by the policy, for room (D7), and for damage (Y4).</summary>
+/// <summary>Covers when a node saves a snapshot: because of the policy, to free space (D7), or to replace corrupt data (Y4).</summary>
 public sealed class NodeSavingTests
 {
     private static readonly SnapshotPolicy Policy = new() { RetainedEntries = 0, ReserveBytes = 1_000 };
@@ -97,7 +97,7 @@ public sealed class NodeSavingTests
         AssertSaves(node, 2 + entries);
     }
 
-    /// <summary>Beside a small snapshot the log may hold 1,000 bytes, and a snapshot has to cover as many.</summary>
+    /// <summary>With a small snapshot the log may hold 1,000 bytes, and a new snapshot has to cover that many.</summary>
     [Theory]
     [InlineData(1_000, 0, false)]
     [InlineData(1_001, 0, true)]
@@ -257,7 +257,9 @@ public sealed class NodeSavingTests
         Assert.False(node.Raft.IsRoomShort);
     }
 
-    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders. Half of the reserve stays free too.</summary>
+    /// <summary>
+    /// The waiting entry counts twice, as a follower may also hold truncated entries of earlier leaders. Half of the reserve stays free too.
+    /// </summary>
     [Theory]
     [InlineData(40, true)]
     [InlineData(39, false)]
@@ -399,7 +401,7 @@ public sealed class NodeSavingTests
     private static (long FullBelow, long LeavesFree, bool IsBeside) RoomKeptBy(PersistBatch batch) =>
         (batch.FullBelow, batch.LeavesFree, batch.IsBesideSnapshot);
 
-    /// <summary>Ends the pass. The snapshots that have been asked for end at these indices.</summary>
+    /// <summary>Ends the pass, and asserts that the requested snapshots end at these indices.</summary>
     private static void AssertSaves(ScriptedNode node, params long[] indices)
     {
         node.Pump();

@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Snapshots between a node's disk and its peers.</summary>
+/// <summary>Covers snapshot transfers between a node's disk and its peers.</summary>
 public sealed class NodeTransferTests
 {
     private static readonly SnapshotId Given = new(new LogPosition(1, 5), 100, 0);

@@ -14,7 +14,7 @@ internal static class Positions
     public static Entry[] Entries(string text) =>
         [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(word => new Entry(Position(word), EntryKind.Noop, default))];
 
-    /// <summary>Runs of entries, with commas between them.</summary>
+    /// <summary>Parses runs of entries that are separated by commas.</summary>
     public static IReadOnlyList<Entry>[] Pieces(string text) => [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Entries)];
 
     public static string Text(IEnumerable<Entry> entries) => string.Join(' ', entries.Select(entry => entry.Position));

@@ -12,7 +12,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>What peers and clients usually do.</summary>
+/// <summary>Helpers that perform the usual actions of peers and clients.</summary>
 internal sealed partial class ScriptedNode
 {
     public static Membership Voters(int count, params Member[] others) =>
@@ -20,13 +20,13 @@ internal sealed partial class ScriptedNode
 
     public static Member Learner(uint id) => new(new NodeId(id), MembershipRole.Learner);
 
-    /// <summary>The configuration file says that node 1 is a witness: it is one from its first entry or snapshot without data on.</summary>
+    /// <summary>Lists node 1 as a witness in the configuration file, so it becomes one with its first entry or snapshot without data.</summary>
     public static NodeStart MayBeWitness(NodeStart start) => start with
     {
         Listed = new Membership([new Member(new NodeId(1), MembershipRole.Voter, Attributes: MemberAttributes.Witness), .. start.Membership.Members[1..]]),
     };
 
-    /// <summary>The log begins behind a snapshot.</summary>
+    /// <summary>Makes the log begin after a snapshot.</summary>
     public static NodeStart Behind(NodeStart start, LogPosition last, TimeSpan time = default, bool lacksData = false) => start with
     {
         HardState = new HardState(last.Term, NodeId.None),
@@ -46,7 +46,7 @@ internal sealed partial class ScriptedNode
         return node;
     }
 
-    /// <summary>A node that follows node 2 in term 1, and has applied so many entries.</summary>
+    /// <summary>A node that follows node 2 in term 1, and has applied the given number of entries.</summary>
     public static ScriptedNode Following(int entries = 0, NodeOptions? options = null, Membership? members = null, Func<NodeStart, NodeStart>? change = null)
     {
         var node = new ScriptedNode(options, members, change);
@@ -56,7 +56,7 @@ internal sealed partial class ScriptedNode
         return node;
     }
 
-    /// <summary>The payload of a command of so many bytes in all, which the state machine answers with what follows the header.</summary>
+    /// <summary>Creates a command payload of the given total size. The state machine replies with the bytes after the header.</summary>
     public static byte[] Command(int bytes = 30, byte filling = 1)
     {
         byte[] payload = new byte[bytes];
@@ -72,7 +72,7 @@ internal sealed partial class ScriptedNode
         Settle();
     }
 
-    /// <summary>The leader gives entries, each of so many bytes; the pass goes on.</summary>
+    /// <summary>Delivers entries of the given size from the leader, without ending the pass.</summary>
     public void Append(int count = 1, int size = 100, EntryKind kind = EntryKind.Command)
     {
         byte[] payload = kind == EntryKind.Command ? Command(size - Entry.HeaderSize) : [];
@@ -84,7 +84,7 @@ internal sealed partial class ScriptedNode
     public void Append(Membership members) =>
         Append([new Entry(new LogPosition(Raft.Term, Raft.Log.LastIndex + 1), EntryKind.Membership, MembershipFormat.Write(members))]);
 
-    /// <summary>The leader says what is committed, by default everything; the pass goes on.</summary>
+    /// <summary>Delivers the leader's commit index, by default the last index, without ending the pass.</summary>
     public void Commit(long? index = null) => Receive(Raft.Leader.Value, new Heartbeat(Raft.Term, index ?? Raft.Log.LastIndex, 1));
 
     public void Apply(int count = 1, int size = 100, EntryKind kind = EntryKind.Command)
@@ -94,7 +94,7 @@ internal sealed partial class ScriptedNode
         Settle();
     }
 
-    /// <summary>The leader commits members without this node, and goes on sending to it.</summary>
+    /// <summary>Has the leader commit a membership without this node, and keep sending to it.</summary>
     public void Remove()
     {
         Append(new Membership(Raft.Membership.Members[1..].ToArray(), removed: [Node.Id]));
@@ -103,21 +103,21 @@ internal sealed partial class ScriptedNode
         Assert.Equal((false, false), (Raft.IsMember, Raft.IsOutside));
     }
 
-    /// <summary>The leader says that it has another digest, and no majority has decided.</summary>
+    /// <summary>Has the leader report a different digest, on which no majority has decided.</summary>
     public void Doubt()
     {
         Receive(Raft.Leader.Value, new DigestNotice(Raft.Term, Node.AppliedIndex, Node.Digest ^ 1, ByMajority: false));
         Assert.Equal(Node.AppliedIndex, Node.DoubtIndex);
     }
 
-    /// <summary>A later leader has another entry where this node has applied one.</summary>
+    /// <summary>Delivers an append from a later leader that contradicts an entry which this node has applied.</summary>
     public void Abandon()
     {
         Receive(3, new AppendRequest(Raft.Term + 1, new LogPosition(Raft.Term + 1, Node.AppliedIndex), 0, 1, 0));
         Assert.True(Raft.IsAbandoned);
     }
 
-    /// <summary>All voters elect the node. The pass in which it wins goes on, unless it is alone.</summary>
+    /// <summary>Has all voters elect the node. The pass in which it wins is not ended, unless it is the only voter.</summary>
     public void Elect()
     {
         Wait(Usual.Raft.ElectionTimeoutMax);
@@ -127,7 +127,7 @@ internal sealed partial class ScriptedNode
         Assert.True(Raft.IsLeader);
     }
 
-    /// <summary>The peers, by default all, hold the leader's whole log and have heard its latest round.</summary>
+    /// <summary>Has the peers, by default all, acknowledge the leader's entire log and its latest round.</summary>
     public void Acknowledge(params uint[] peers)
     {
         Settle();
@@ -136,7 +136,7 @@ internal sealed partial class ScriptedNode
         Pump();
     }
 
-    /// <summary>No peer answers the leader, which steps down within its term.</summary>
+    /// <summary>Lets time pass with no response from any peer, so that the leader steps down within its term.</summary>
     public void LoseQuorum()
     {
         long term = Raft.Term;
@@ -144,7 +144,7 @@ internal sealed partial class ScriptedNode
         Assert.Equal((false, term), (Raft.IsLeader, Raft.Term));
     }
 
-    /// <summary>The digest of a sound node that has applied this node's log up to an index.</summary>
+    /// <summary>Returns the digest of a correct node that has applied this node's log up to an index.</summary>
     public ulong DigestAt(long index)
     {
         var applier = new Applier(new EchoMachine(), Usual.Sessions);
@@ -152,11 +152,11 @@ internal sealed partial class ScriptedNode
         return applier.Digest;
     }
 
-    /// <summary>A snapshot has come whole and is durable; the pass goes on.</summary>
-    /// <param name="last">Where it ends.</param>
-    /// <param name="time">The cluster's time there.</param>
-    /// <param name="lacksData">It is for a witness.</param>
-    /// <param name="isVouchedFor">The leader of this term has sent it.</param>
+    /// <summary>Reports that a snapshot has been received completely and is durable, without ending the pass.</summary>
+    /// <param name="last">The snapshot's last position.</param>
+    /// <param name="time">The cluster time at that position.</param>
+    /// <param name="lacksData">Whether the snapshot is for a witness.</param>
+    /// <param name="isVouchedFor">Whether the leader of this term sent the snapshot.</param>
     public SnapshotId Install(LogPosition last, TimeSpan time = default, bool lacksData = false, bool isVouchedFor = true)
     {
         var snapshot = new SnapshotId(last, 100, 0);
@@ -173,7 +173,7 @@ internal sealed partial class ScriptedNode
         return taken;
     }
 
-    /// <summary>The one snapshot that was asked for is durable, with so many bytes.</summary>
+    /// <summary>Completes the only requested save, with a snapshot of the given size.</summary>
     public SnapshotId FinishSave(long bytes = 100)
     {
         var snapshot = new SnapshotId(Assert.Single(TakeRequests<SnapshotRequest.Save>()).Capture.Last, bytes, 0);

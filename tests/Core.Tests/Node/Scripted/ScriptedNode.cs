@@ -14,12 +14,12 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Node 1 of a cluster, with everything that leaves it decoded and written down. The test plays the peers, one message at a time.</summary>
+/// <summary>Node 1 of a cluster, with all of its output decoded and recorded. The test plays the peers, one message at a time.</summary>
 internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver
 {
     public static readonly TimeSpan Instant = TimeSpan.FromTicks(1);
 
-    /// <summary>Below the interval of heartbeats, so that it is the next deadline of a leader too.</summary>
+    /// <summary>The forwarding timeout. It is shorter than the heartbeat interval, so that it is the next deadline of a leader too.</summary>
     public static readonly TimeSpan ForwardTimeout = TimeSpan.FromMilliseconds(30);
 
     public static readonly NodeOptions Usual = new() { ForwardTimeout = ForwardTimeout };
@@ -46,7 +46,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     public IReadOnlyList<PeerRoute>? Routes { get; private set; }
 
-    /// <summary>What has left the node, in order, each with the index that was published then.</summary>
+    /// <summary>The node's outputs in order, each with the index that was published at that time.</summary>
     public List<(string What, long Published)> Trace { get; } = [];
 
     public List<PersistBatch> Batches { get; } = [];
@@ -67,7 +67,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     /// <summary>Takes the messages of one kind that have been sent.</summary>
     public List<(uint To, TMessage Message)> Take<TMessage>() => [.. TakeLetters<TMessage>().Select(letter => (letter.To, (TMessage)letter.Message))];
 
-    /// <summary>The same, with what is attached to them.</summary>
+    /// <summary>Takes the sent messages of one kind, with their attachments.</summary>
     public List<Letter> TakeLetters<TMessage>()
     {
         List<Letter> taken = _sent.FindAll(letter => letter.Message is TMessage);
@@ -92,13 +92,13 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     public void Pump() => Node.Pump(Now);
 
-    /// <summary>The disk has done all that it was given.</summary>
+    /// <summary>Completes all pending disk writes.</summary>
     public void Persist()
     {
         while (_tickets.TryDequeue(out long ticket)) Node.OnPersisted(ticket, Now);
     }
 
-    /// <summary>Ends the pass, and runs the one in which the disk answers.</summary>
+    /// <summary>Ends the pass, and runs the one in which the disk writes complete.</summary>
     public void Settle()
     {
         Pump();
@@ -106,7 +106,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
         Pump();
     }
 
-    /// <summary>A pass after so much time.</summary>
+    /// <summary>Advances the clock and runs a pass.</summary>
     public void Wait(TimeSpan time)
     {
         Now += time;

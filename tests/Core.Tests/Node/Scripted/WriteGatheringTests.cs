@@ -167,7 +167,7 @@ public sealed class WriteGatheringTests
 
     private void Submit(int bytes = 1) => _leader.Node.SubmitCommand(++_writes, EntryKind.Command, Payload(_writes, bytes), _leader.Now);
 
-    /// <summary>A pass with one write.</summary>
+    /// <summary>Runs a pass with one write.</summary>
     /// <returns>Whether the write was stored and sent in that pass. One never happens without the other.</returns>
     private bool Write(int bytes = 1)
     {
@@ -179,7 +179,7 @@ public sealed class WriteGatheringTests
         return isSent;
     }
 
-    /// <summary>Both followers hold the log up to an index, and have heard the latest round.</summary>
+    /// <summary>Has both followers acknowledge the log up to an index, and the latest round.</summary>
     private void Commit(long index)
     {
         if (index == 0) return;

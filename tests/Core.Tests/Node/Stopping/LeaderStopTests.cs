@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Stopping;
 
-/// <summary>The stop of a leader: it hands over, and waits for its successor as long as that is of use.</summary>
+/// <summary>A leader that stops hands over, and waits for its successor as long as that is useful.</summary>
 public sealed class LeaderStopTests
 {
     private readonly AddressedCluster _cluster = new(3);

@@ -8,7 +8,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Stopping;
 
-/// <summary>The stop of a follower whose disk has not finished an entry yet: each part waits for its own end, within its own limit.</summary>
+/// <summary>Stops a follower whose disk has not finished an entry yet. Each phase of the stop waits within its own limit.</summary>
 public sealed class StopSequenceTests
 {
     private readonly LoneNode _world = new();

@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members.Changes;
 
-/// <summary>What a configuration says, and which one a change leads to.</summary>
+/// <summary>Covers the properties of a configuration, and the configuration that results from a change.</summary>
 public sealed class ConfigurationTests
 {
     [Theory]

@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members.Changes;
 
-/// <summary>When a leader changes the members, and what follows from a change (Z1, Z2).</summary>
+/// <summary>Covers when a leader changes the membership, and the effects of a change (Z1, Z2).</summary>
 public sealed class LeaderChangeTests
 {
     private static readonly MembershipChange AddLearner = new(new NodeId(9), MembershipTarget.Learner);

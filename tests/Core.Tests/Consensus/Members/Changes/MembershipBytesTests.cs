@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members.Changes;
 
-/// <summary>The bytes of a configuration: what is written, and what is not read.</summary>
+/// <summary>Covers the binary format of a configuration: the bytes that are written, and the bytes that are rejected.</summary>
 public sealed class MembershipBytesTests
 {
     private const string Header = "03 0100 0100 0500000000000000 0600000000000000 0700000000000000";

@@ -4,7 +4,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members.Changes;
 
-/// <summary>A log whose snapshot at 10 names one voter, with two at 20 and three at 30 (Z2).</summary>
+/// <summary>The log in these tests has one voter in its snapshot at index 10, two voters at index 20 and three at index 30 (Z2).</summary>
 public sealed class MembershipHistoryTests
 {
     private readonly MembershipHistory _history = new(10, Parse("1"));

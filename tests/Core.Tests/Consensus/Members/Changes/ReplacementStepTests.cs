@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Members.Changes;
 
-/// <summary>Each step of a replacement, and each reason to wait or to refuse (Z10).</summary>
+/// <summary>Covers each step of a replacement, and each reason to wait or to reject it (Z10).</summary>
 public sealed class ReplacementStepTests
 {
     private static readonly ReplacementStep Done = new(ReplacementStage.Done);
@@ -41,7 +41,7 @@ public sealed class ReplacementStepTests
         if (after == "n1 n2 n3") Assert.Equal(Made(MembershipTarget.Voter), Advance(n1, replacement));
         n1.Acknowledge(2, 3);
 
-        // The request knows what it has done, though the log does not any more.
+        // The request remembers its own progress, even after a snapshot has removed those entries from the log.
         n1.Raft.OnSnapshotSaved(new SnapshotId(n1.Raft.Log.Last, 1, 1), n1.Now);
         Assert.Equal(Done, Advance(n1, replacement));
         Member member = n1.Raft.Membership.FindOrDefault(N3);

@@ -5,7 +5,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Members.Scripted;
 
-/// <summary>Members, directories and entries in short. Node n runs on directory 100 + n, in its second life, at the address <c>n{n}:1</c>.</summary>
+/// <summary>
+/// Shorthand for members, directories and entries. Node n has directory 100 + n, its second incarnation, and the address <c>n{n}:1</c>.
+/// </summary>
 internal static class Roster
 {
     public static readonly NodeId N1 = new(1), N2 = new(2), N3 = new(3), N4 = new(4);
@@ -20,13 +22,13 @@ internal static class Roster
 
     public static DirectoryStamp StampOf(uint id, uint life = 2) => new(DirectoryOf(id), Life(life), Formed, ProtectsMs: 1000);
 
-    /// <summary>What a node says that has lost its directory.</summary>
+    /// <summary>The stamp of a node that has lost its directory.</summary>
     public static DirectoryStamp Wiped => new(OtherDirectory, Life(1), HistoryId.None, ProtectsMs: 1000);
 
     /// <summary>
-    /// Example: <c>1 2 3w 4lp</c>. Behind a node's digit: <c>l</c> learner, <c>+</c> joining, <c>-</c> leaving, <c>d</c> demoting; <c>w</c> witness, <c>p</c>
-    /// promotable, <c>r</c> read-only; <c>?</c> its directory is not known, <c>x</c> it is known by another one, <c>a</c> it has no address; <c>!</c> it is no
-    /// member, and was removed for good. With <c>new</c> in front it is what a new directory is told.
+    /// Parses a membership such as <c>1 2 3w 4lp</c>. The suffixes after a node's digit are <c>l</c> learner, <c>+</c> joining, <c>-</c> leaving,
+    /// <c>d</c> demoting, <c>w</c> witness, <c>p</c> promotable, <c>r</c> read-only, <c>?</c> directory unknown, <c>x</c> recorded with another
+    /// directory, <c>a</c> no address, and <c>!</c> permanently removed. The prefix <c>new</c> gives the initial membership of a new directory.
     /// </summary>
     public static Membership Parse(string text)
     {

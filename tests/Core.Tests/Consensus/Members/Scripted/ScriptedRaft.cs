@@ -30,7 +30,7 @@ internal sealed class ScriptedRaft : INetwork
     {
     }
 
-    /// <summary>The node has been started an election timeout ago, in the term of its last entry, so it protects no leader.</summary>
+    /// <summary>Creates a node that started one election timeout ago, in the term of its last entry, so it protects no leader.</summary>
     public ScriptedRaft(
         Membership members, string? listed = null, Entry[]? log = null, long committed = 0, LogPosition snapshot = default, DirectoryStamp? directory = null,
         RecoveryReason recovery = default)
@@ -48,10 +48,10 @@ internal sealed class ScriptedRaft : INetwork
 
     public TimeSpan Now { get; set; } = TimeSpan.FromSeconds(100);
 
-    /// <summary>Nothing becomes durable meanwhile.</summary>
+    /// <summary>While this is true, no write becomes durable.</summary>
     public bool DiskHangs { get; set; }
 
-    /// <summary>What peers say of their directories, where that is not <see cref="StampOf"/>.</summary>
+    /// <summary>The directory stamps of the peers that do not use <see cref="StampOf"/>.</summary>
     public Dictionary<uint, DirectoryStamp> Stamps { get; } = [];
 
     public Dictionary<NodeId, string> Connections { get; } = [];
@@ -61,7 +61,7 @@ internal sealed class ScriptedRaft : INetwork
     /// <summary>How often the routes have been set.</summary>
     public int RouteChanges { get; private set; }
 
-    /// <summary>Takes the messages of one kind that have left since they were last taken.</summary>
+    /// <summary>Takes the messages of one kind that were sent since they were last taken.</summary>
     public List<(NodeId To, TMessage Message)> Take<TMessage>()
     {
         List<(NodeId, TMessage)> taken = [.. _sent.Where(sent => sent.Message is TMessage).Select(sent => (sent.To, (TMessage)sent.Message))];
@@ -69,7 +69,7 @@ internal sealed class ScriptedRaft : INetwork
         return taken;
     }
 
-    /// <summary>Takes the events of one kind that have been told since they were last taken.</summary>
+    /// <summary>Takes the events of one kind that were raised since they were last taken.</summary>
     public List<TEvent> Told<TEvent>()
     {
         _events.AddRange(Raft.Effects.Events);
@@ -79,7 +79,7 @@ internal sealed class ScriptedRaft : INetwork
         return told;
     }
 
-    /// <summary>Time passes, and no timer fires.</summary>
+    /// <summary>Advances the clock without firing timers.</summary>
     public void Pass(TimeSpan time)
     {
         Now += time;
@@ -92,21 +92,21 @@ internal sealed class ScriptedRaft : INetwork
         Pump();
     }
 
-    /// <summary>The leader starts a round, which these peers answer.</summary>
+    /// <summary>Makes the leader start a round, to which these peers respond.</summary>
     public void Beat(params ReadOnlySpan<uint> answering)
     {
         Tick(Options.HeartbeatInterval);
         foreach (uint id in answering) Hear(id);
     }
 
-    /// <summary>Whether the node asks for pre-votes when its election timeout is over.</summary>
+    /// <summary>Returns whether the node requests pre-votes when its election timeout expires.</summary>
     public bool Campaigns()
     {
         Tick(Options.ElectionTimeoutMax);
         return Take<PreVoteRequest>().Count > 0;
     }
 
-    /// <summary>The node is elected. Its first entry is not acknowledged yet.</summary>
+    /// <summary>Elects the node. Its first entry is not acknowledged yet.</summary>
     public ScriptedRaft Elect(long? givenUpTerm = null)
     {
         Tick(Options.ElectionTimeoutMax);
@@ -117,7 +117,7 @@ internal sealed class ScriptedRaft : INetwork
         return this;
     }
 
-    /// <summary>The node is elected, and every peer acknowledges its log. What was sent and told is forgotten.</summary>
+    /// <summary>Elects the node, has every peer acknowledge its log, and discards the messages and events so far.</summary>
     public ScriptedRaft Lead()
     {
         Elect();
@@ -127,7 +127,7 @@ internal sealed class ScriptedRaft : INetwork
         return this;
     }
 
-    /// <summary>The node hears from n2 as the leader of a term.</summary>
+    /// <summary>Delivers a heartbeat from n2 as the leader of the term.</summary>
     public ScriptedRaft Follow(long term)
     {
         Receive(2, new Heartbeat(term, 0, 0));
@@ -147,7 +147,7 @@ internal sealed class ScriptedRaft : INetwork
         return status;
     }
 
-    /// <summary>Peers acknowledge the whole log.</summary>
+    /// <summary>Has the peers acknowledge the entire log.</summary>
     public void Acknowledge(params ReadOnlySpan<uint> ids)
     {
         foreach (uint id in ids) AcknowledgeUpTo(id, Raft.Log.LastIndex);
@@ -155,14 +155,14 @@ internal sealed class ScriptedRaft : INetwork
 
     public void AcknowledgeUpTo(uint id, long index) => Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, Says(id).Directory));
 
-    /// <summary>A peer answers the latest round.</summary>
+    /// <summary>Delivers a peer's response to the latest round.</summary>
     public void Hear(uint id) => Receive(id, new HeartbeatResponse(Raft.Term, Raft.Round, Says(id).Directory));
 
-    /// <summary>A peer says that it has lost entries.</summary>
+    /// <summary>Delivers a peer's notice that it has lost entries.</summary>
     public void HearOfRecovery(uint id, RecoveryReason reason = RecoveryReason.Damaged) =>
         Receive(id, new RecoveryNotice(Raft.Term, RecoveryStep.Request, 5, default, reason, true, true, Says(id).Directory));
 
-    /// <summary>n2 appends to the node's log.</summary>
+    /// <summary>Delivers an append request from n2.</summary>
     public void Append(long term, LogPosition previous, long commitIndex, params ReadOnlySpan<Entry> entries) =>
         Receive(2, new AppendRequest(term, previous, commitIndex, 0, entries.Length), entries);
 

@@ -10,7 +10,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>From an election timeout to leadership (paper §5.2, thesis §9.6).</summary>
+/// <summary>Covers the steps from an election timeout to leadership (paper §5.2, thesis §9.6).</summary>
 public sealed class CandidateTests
 {
     [Fact]
@@ -133,7 +133,7 @@ public sealed class CandidateTests
         Assert.True(node.TimeOut().Raft.IsSilent(N2, node.Now));
         Assert.False(node.From(3, new Heartbeat(2, 0, 1)).Raft.IsSilent(N2, node.Now));
 
-        // What it owes from an earlier campaign does not count against it at once.
+        // A response that the peer owes from an earlier campaign does not make it silent immediately.
         node.TimeOut().Wait(500);
         Assert.False(node.Raft.IsSilent(N2, node.Now));
         Assert.True(node.Raft.IsSilent(N2, node.Now + OneTick));

@@ -6,7 +6,9 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>A follower's read needs no round where follower and leader are a majority (R9). A leader is in term 3, and has committed entry 4.</summary>
+/// <summary>
+/// A follower's read needs no round if follower and leader are a majority (R9). Each leader is in term 3 and has committed entry 4.
+/// </summary>
 public sealed class EndorsementTests
 {
     private static readonly RaftSetup Named = new() { AreNamed = true };

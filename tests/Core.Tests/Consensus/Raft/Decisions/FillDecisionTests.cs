@@ -5,7 +5,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>When a node puts back into its log what damage had taken (Y5).</summary>
+/// <summary>Covers when a node restores log entries that were lost to corruption (Y5).</summary>
 public sealed class FillDecisionTests
 {
     private static readonly RaftSetup Damaged = new() { Recovery = RecoveryReason.Damaged, Term = 3 };

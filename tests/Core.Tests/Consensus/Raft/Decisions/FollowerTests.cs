@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What a follower does with appends and heartbeats (paper §5.3).</summary>
+/// <summary>Covers how a follower handles appends and heartbeats (paper §5.3).</summary>
 public sealed class FollowerTests
 {
     [Fact]

@@ -9,7 +9,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What a leader sends, and what it makes of the answers (paper §5.3).</summary>
+/// <summary>Covers the messages that a leader sends, and how it handles the responses (paper §5.3).</summary>
 public sealed class LeaderTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What a recovering node asks while there is no leader, and when it goes on with what is left (Y3).</summary>
+/// <summary>Covers how a recovering node polls its peers while there is no leader, and when it continues with the data that is left (Y3).</summary>
 public sealed class LossDecisionTests
 {
     private static readonly RaftSetup Lost = new() { Recovery = RecoveryReason.UnsyncedLost };
@@ -226,7 +226,7 @@ public sealed class LossDecisionTests
         Assert.Empty(node.Wait(1000).Pass().Raft.MissingMembers);
     }
 
-    /// <summary>The node asks around; the answer is that of a peer with the same loss and the same log.</summary>
+    /// <summary>Makes the node poll its peers, and returns the response of a peer with the same loss and the same log.</summary>
     private static RecoveryNotice Ask(ScriptedRaft node) =>
         Assert.Single(node.TimeOut().SentTo<RecoveryNotice>(2)) with { Step = RecoveryStep.Answer, MayLead = true };
 

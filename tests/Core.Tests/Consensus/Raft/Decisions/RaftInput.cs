@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>Hands a message to the method of a <see cref="RaftNode"/> that takes it, for the harnesses that have no node around it.</summary>
+/// <summary>Passes a message to the matching method of a <see cref="RaftNode"/>, for test harnesses that run it without a full node.</summary>
 internal static class RaftInput
 {
     public static void Dispatch(RaftNode node, NodeId sender, object message, ReadOnlySpan<Entry> entries, ReadOnlySpan<byte> chunk, TimeSpan now)

@@ -5,25 +5,25 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What n1 starts with. By default it is one of three voters, in term 2, with the entries 1:1, 1:2 and 2:3.</summary>
+/// <summary>The initial state of n1. By default it is one of three voters, in term 2, with the entries 1:1, 1:2 and 2:3.</summary>
 internal sealed record RaftSetup
 {
     /// <summary>A new directory of a cluster that has yet to be formed.</summary>
     public static RaftSetup Forming => new() { IsInitial = true, Directory = 1000, Log = [], Term = 0 };
 
-    /// <summary>In the notation of <see cref="ScriptedRaft.MembersOf"/>.</summary>
+    /// <summary>The members, in the notation of <see cref="ScriptedRaft.MembersOf"/>.</summary>
     public string Members { get; init; } = "1 2 3";
 
-    /// <summary>What the configuration file lists; null: the members.</summary>
+    /// <summary>The nodes that the configuration file lists, or null if it lists the members.</summary>
     public string? Listed { get; init; }
 
     /// <summary>The entry at this index names these members.</summary>
     public (long Index, string Members)? Logged { get; init; }
 
-    /// <summary>The members know each other's directories, and have a history.</summary>
+    /// <summary>Whether the members know each other's directories and have a lineage.</summary>
     public bool AreNamed { get; init; }
 
-    /// <summary>The directory that n1 runs on; null: the one that the members know, if any.</summary>
+    /// <summary>The directory that n1 runs on, or null for the one that the members know, if any.</summary>
     public ulong? Directory { get; init; }
 
     public bool IsInitial { get; init; }
@@ -33,7 +33,7 @@ internal sealed record RaftSetup
 
     public EntryKind Kind { get; init; } = EntryKind.Command;
 
-    /// <summary>So many of the entries are in a snapshot instead.</summary>
+    /// <summary>The number of entries that are in a snapshot instead of the log.</summary>
     public int Compacted { get; init; }
 
     public long Committed { get; init; }

@@ -7,7 +7,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>Confirmation rounds, and what rests on them: reads, the lease and the tenure (thesis §6.4, E5).</summary>
+/// <summary>Covers confirmation rounds and the reads, lease and tenure that depend on them (thesis §6.4, E5).</summary>
 public sealed class RoundTests
 {
     [Fact]

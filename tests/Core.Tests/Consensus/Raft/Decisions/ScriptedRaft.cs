@@ -16,8 +16,9 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Raft.Decisions;
 
 /// <summary>
-/// One <see cref="RaftNode"/>, n1, whose peers, disk and clock are the test. Each input is a pass of its own, and the lists hold what the last pass asked for.
-/// <see cref="Cluster"/> shows what nodes achieve together; this shows one decision at a time, also on inputs that real peers seldom bring about.
+/// One <see cref="RaftNode"/>, n1, whose peers, disk and clock the test controls. Each input is a separate pass, and the lists hold the
+/// effects of the last pass. <see cref="Cluster"/> tests nodes together. This class tests one decision at a time, including inputs that
+/// real peers seldom produce.
 /// </summary>
 internal sealed class ScriptedRaft : INetwork
 {
@@ -68,13 +69,13 @@ internal sealed class ScriptedRaft : INetwork
 
     public MembershipStage[] Standings => [.. Events.OfType<MembershipEvent>().Select(told => told.Stage)];
 
-    /// <summary>The node in the instant of its start, when it still protects a leader that it may have had.</summary>
+    /// <summary>Returns the node at startup, while it still protects a leader that it may have had.</summary>
     public static ScriptedRaft Start(RaftSetup? setup = null) => new(setup ?? new RaftSetup());
 
-    /// <summary>The node when it protects no leader any more.</summary>
+    /// <summary>Returns the node once it no longer protects a leader.</summary>
     public static ScriptedRaft Rested(RaftSetup? setup = null) => Start(setup).Wait(1000);
 
-    /// <summary>The node as a leader whose first entry, by default 3:4, is on every disk.</summary>
+    /// <summary>Returns the node as a leader whose first entry, by default 3:4, is on every disk.</summary>
     public static ScriptedRaft Leading(RaftSetup? setup = null)
     {
         ScriptedRaft node = Start(setup).Win().Sync();
@@ -90,7 +91,7 @@ internal sealed class ScriptedRaft : INetwork
 
     public static Entry[] Entries(long first, params ReadOnlySpan<long> terms) => Cluster.Entries(first, terms);
 
-    /// <summary>In <c>1 w2 (3) (w4) x5</c> n1 and n2 vote, n3 and n4 learn, n2 and n4 are witnesses, and n5 was removed for good.</summary>
+    /// <summary>In <c>1 w2 (3) (w4) x5</c>, n1 and n2 are voters, n3 and n4 learners, n2 and n4 witnesses, and n5 is permanently removed.</summary>
     public static Membership MembersOf(string members, bool areNamed = false, bool isInitial = false)
     {
         static NodeId IdOf(string word) => new((uint)(word.Single(char.IsDigit) - '0'));
@@ -110,7 +111,7 @@ internal sealed class ScriptedRaft : INetwork
 
     public PeerProgress Peer(uint peer) => Raft.ProgressOf(new NodeId(peer))!;
 
-    /// <summary>Time passes, and the node is not told.</summary>
+    /// <summary>Advances the clock without ticking the node.</summary>
     public ScriptedRaft Wait(double milliseconds)
     {
         Now += Ms(milliseconds);
@@ -123,7 +124,7 @@ internal sealed class ScriptedRaft : INetwork
         return Pass();
     }
 
-    /// <summary>Time passes for a leader that hears from all its peers.</summary>
+    /// <summary>Advances the clock and ticks a leader that is in contact with all its peers.</summary>
     public ScriptedRaft TickInTouch(double milliseconds)
     {
         Wait(milliseconds);
@@ -131,14 +132,14 @@ internal sealed class ScriptedRaft : INetwork
         return Tick();
     }
 
-    /// <summary>The next deadline passes.</summary>
+    /// <summary>Advances the clock to the next deadline and ticks the node.</summary>
     public ScriptedRaft TimeOut()
     {
         if (Raft.NextDeadline > Now) Now = Raft.NextDeadline;
         return Tick();
     }
 
-    /// <summary>The node becomes a candidate; its vote is not durable yet.</summary>
+    /// <summary>Makes the node a candidate whose vote is not durable yet.</summary>
     public ScriptedRaft Stand()
     {
         TimeOut();
@@ -147,7 +148,7 @@ internal sealed class ScriptedRaft : INetwork
         return this;
     }
 
-    /// <summary>The node is elected; its first entry is on no disk yet.</summary>
+    /// <summary>Elects the node. Its first entry is not on any disk yet.</summary>
     public ScriptedRaft Win()
     {
         Stand().Sync();
@@ -156,7 +157,7 @@ internal sealed class ScriptedRaft : INetwork
         return this;
     }
 
-    /// <summary>All that was written is durable.</summary>
+    /// <summary>Makes all writes so far durable.</summary>
     public ScriptedRaft Sync()
     {
         Raft.OnPersisted(Raft.LastTicket, Now);
@@ -175,20 +176,20 @@ internal sealed class ScriptedRaft : INetwork
         return Pass();
     }
 
-    /// <summary>A peer acknowledges the leader's whole log.</summary>
+    /// <summary>Has a peer acknowledge the leader's entire log.</summary>
     public ScriptedRaft Accepted(uint peer) => From(peer, new AppendAccepted(Raft.Term, Raft.Log.Last, 0, 0, KnownAs(peer)));
 
-    /// <summary>A peer confirms the last round.</summary>
+    /// <summary>Has a peer confirm the last round.</summary>
     public ScriptedRaft Confirmed(uint peer) => From(peer, new HeartbeatResponse(Raft.Term, Raft.Round, KnownAs(peer)));
 
-    /// <summary>n2 leads, and sends entries.</summary>
+    /// <summary>Delivers entries from n2 as the leader.</summary>
     public ScriptedRaft Append(long term, LogPosition previous, long commit, params Entry[] entries) =>
         From(2, new AppendRequest(term, previous, commit, 0, entries.Length), entries);
 
-    /// <summary>n2 is heard as the leader, by an append that does not fit: nothing else comes of it.</summary>
+    /// <summary>Makes n2 the known leader through an append that does not match the log, and so has no other effect.</summary>
     public ScriptedRaft HearLeader(long term = 2) => Append(term, At(term, 99), 0);
 
-    /// <summary>A peer says what its directory is.</summary>
+    /// <summary>Delivers a peer's directory stamp.</summary>
     public ScriptedRaft Greeted(uint peer, in DirectoryStamp stamp)
     {
         Assert.True(Raft.Admits(new NodeId(peer), stamp, stamp.Incarnation, MessageKind.PreVoteRequest, Now));

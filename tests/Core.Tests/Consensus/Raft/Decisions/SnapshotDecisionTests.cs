@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>Which snapshots a node takes over and sends, and what it drops for them (paper §7).</summary>
+/// <summary>Covers which snapshots a node installs and sends, and what it drops for them (paper §7).</summary>
 public sealed class SnapshotDecisionTests
 {
     private static readonly SnapshotId Ahead = SnapshotAt(2, 9);
@@ -93,7 +93,7 @@ public sealed class SnapshotDecisionTests
         Assert.False(node.Raft.OnSnapshotReceived(received, null, node.Now));
         Assert.Equal([isKept ? new SnapshotRequest.Keep(received) : new SnapshotRequest.Remove(received)], node.Pass().Requests);
 
-        // A position has one file, and that which came last has it.
+        // There is one file per position, and the snapshot that arrived last owns it.
         Assert.Equal(isKept && index == newest ? received : own, node.Raft.Snapshot);
         Assert.Equal((At(2, 4), 0), (node.Raft.Log.Last, node.Raft.AgreedIndex));
         Assert.Empty(node.Promised);

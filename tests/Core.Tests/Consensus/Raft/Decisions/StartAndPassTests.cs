@@ -12,7 +12,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What a node makes of what it starts with, and what it sees to at the end of every pass.</summary>
+/// <summary>Covers how a node interprets its state at startup, and what it does at the end of every pass.</summary>
 public sealed class StartAndPassTests
 {
     [Fact]

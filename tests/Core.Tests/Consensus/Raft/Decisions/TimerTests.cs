@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>What a node does when time passes, and that it asks to be woken for it (S4).</summary>
+/// <summary>Covers what a node does as time passes, and checks that it sets a deadline for each action (S4).</summary>
 public sealed class TimerTests
 {
     [Theory]
@@ -55,7 +55,7 @@ public sealed class TimerTests
         Assert.Empty(node.Sent);
     }
 
-    /// <summary>Otherwise it would tell its operator to wait for that leader, although a majority is lost.</summary>
+    /// <summary>Otherwise the node would advise its operator to wait for that leader, although a majority is lost.</summary>
     [Fact]
     public void A_recovering_node_forgets_a_silent_leader() =>
         Assert.Equal(NodeId.None, Start(new() { Recovery = RecoveryReason.Damaged }).HearLeader().TimeOut().Raft.Leader);

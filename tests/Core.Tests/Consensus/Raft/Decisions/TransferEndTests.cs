@@ -8,7 +8,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>A leader begins a transfer again only for a cause, and says so if the cause is its own. n3 has 100 bytes of its snapshot.</summary>
+/// <summary>A leader restarts a transfer only for a reason, and reports it if the reason is local. n3 has 100 bytes of its snapshot.</summary>
 public sealed class TransferEndTests
 {
     private readonly ScriptedRaft _leader;
@@ -32,7 +32,7 @@ public sealed class TransferEndTests
     {
         foreach (SnapshotRequest.Read read in areSent ? _reads : []) Assert.True(_leader.Raft.MaySendSnapshot(read, read.Length, _leader.Now));
 
-        // The leader's patience is 40 s.
+        // The leader's transfer timeout is 40 s.
         for (int second = 0; second < 50; second++)
         {
             _leader.Wait(1000).Raft.OnSnapshotReadGoesOn(_leader.Now);
@@ -68,7 +68,7 @@ public sealed class TransferEndTests
     [Fact]
     public void A_leader_says_once_that_it_has_dropped_entries_that_a_follower_needs_behind_its_new_state()
     {
-        // More than the leader sends without an answer.
+        // This is more than the leader sends without a response.
         for (int i = 0; i < 5; i++) _leader.Propose(1000).Sync().Accepted(2);
         _leader.From(3, new AppendAccepted(3, _sent.Last, 0));
         Assert.Null(_leader.Peer(3).Transfer);

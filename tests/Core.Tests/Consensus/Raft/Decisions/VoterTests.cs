@@ -10,7 +10,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>How a node answers candidates (paper §5.2, §5.4.1, thesis §9.6).</summary>
+/// <summary>Covers how a node responds to candidates (paper §5.2, §5.4.1, thesis §9.6).</summary>
 public sealed class VoterTests
 {
     private const string TermOver = "the candidate's term is stale";
@@ -157,7 +157,7 @@ public sealed class VoterTests
         Assert.Equal(isTold ? [new WitnessEvent(WitnessStage.Ahead, N3, witnessed)] : [], node.Events);
     }
 
-    /// <summary>The configuration stands at 1:2, and the log ends with 2:3.</summary>
+    /// <summary>The configuration is at 1:2, and the log ends with 2:3.</summary>
     [Theory]
     [InlineData("(1) 2 3", 1, 2, 1000, 1000, 1000, true)]
     [InlineData("(1) 2 3", 1, 1, 1000, 1000, 1000, false)]

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A node that comes back with what an accepted loss has given up (invariant Y6; docs/operating/recovery.md).</summary>
+/// <summary>Covers a node that returns with entries that an accepted loss has discarded (invariant Y6; docs/operating/recovery.md).</summary>
 public sealed class AbandonedTests
 {
     private static readonly LogPosition Committed = new(1, 10);
@@ -57,7 +57,7 @@ public sealed class AbandonedTests
         Assert.False(cluster.TakeOne<VoteResponse>(1, 2).Granted);
     }
 
-    /// <summary>The next leader is told as well, and ends no more than the one before.</summary>
+    /// <summary>The next leader is notified too, and, like the previous one, does not crash.</summary>
     [Fact]
     public void The_next_leader_does_not_count_it_either()
     {
@@ -89,7 +89,7 @@ public sealed class AbandonedTests
         Assert.False(cluster[2].Raft.IsAbandoned);
     }
 
-    /// <summary>Below what the leader has compacted nothing can be compared: the follower gets a snapshot, and counts from there.</summary>
+    /// <summary>The leader cannot compare entries that it has compacted, so the follower gets a snapshot and counts from there.</summary>
     [Fact]
     public void A_claim_below_the_leaders_snapshot_does_not_count_and_leads_to_a_snapshot()
     {
@@ -114,7 +114,7 @@ public sealed class AbandonedTests
         Assert.Equal(leader.Raft.Log.LastIndex, peer.Match);
     }
 
-    /// <summary>The leader compares for itself: the follower's own finding that its log was given up may be late, or may not come.</summary>
+    /// <summary>The leader compares positions itself, because the follower may detect late, or never, that its log was discarded.</summary>
     [Fact]
     public void A_claim_of_another_entry_than_the_leaders_does_not_count()
     {
@@ -153,8 +153,8 @@ public sealed class AbandonedTests
     }
 
     /// <summary>
-    /// n1 has led and committed ten entries, and is cut off. n2 and n3 lose three of them, their loss is accepted, and n2 leads: its log ends with 2:8. n1 is
-    /// back.
+    /// n1 has led and committed ten entries, and is cut off. n2 and n3 lose three of them, their loss is accepted, and n2 leads with a log that
+    /// ends at 2:8. Then n1 returns.
     /// </summary>
     private static Cluster WithLoss(out Member leader, bool hasSnapshot)
     {

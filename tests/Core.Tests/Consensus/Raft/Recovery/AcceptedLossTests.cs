@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>Which losses the nodes accept by themselves (invariant Y3), and what the history says of it (Z6).</summary>
+/// <summary>Covers which losses the nodes accept by themselves (invariant Y3), and how the lineage records a loss (Z6).</summary>
 public sealed class AcceptedLossTests
 {
     [Fact]
@@ -96,7 +96,9 @@ public sealed class AcceptedLossTests
         Assert.Equal(before, cluster[2].Raft.Membership.History);
     }
 
-    /// <summary>A late message of the leader before the loss has matched nothing since: the node has to vote as one that has given something up.</summary>
+    /// <summary>
+    /// A late message from the leader before the loss has matched no entry since, so the node must still vote as one that has lost data.
+    /// </summary>
     [Fact]
     public void What_the_log_remembers_to_be_committed_does_not_end_a_recovery()
     {
@@ -132,7 +134,7 @@ public sealed class AcceptedLossTests
         return cluster;
     }
 
-    /// <summary>n1 to n3 vote, n4 learns. All have four entries, committed; then the voters lose the last ones.</summary>
+    /// <summary>n1 to n3 are voters and n4 is a learner. All have four committed entries, and then the voters lose the last ones.</summary>
     private static Cluster AllVotersLose(int entries)
     {
         var cluster = new Cluster(4, learners: 1);
@@ -151,7 +153,7 @@ public sealed class AcceptedLossTests
         cluster.Run();
     }
 
-    /// <summary>Each voter loses patience, one after another.</summary>
+    /// <summary>Lets the timer of each voter expire, one after another.</summary>
     private static void Rounds(Cluster cluster, int times)
     {
         for (int i = 0; i < times; i++)

@@ -21,7 +21,7 @@ public sealed class FormingTests
         Member leader = cluster.Elect(2);
         Assert.Equal(leader.Raft.Log.LastIndex, leader.Raft.CommitIndex);
 
-        // The first entry names the members. From then on a loss is one.
+        // The first entry records the members. From then on, a power loss requires recovery.
         cluster[1].RestartWithout(0);
         Assert.True(cluster[1].Raft.IsRecovering);
     }
@@ -37,7 +37,9 @@ public sealed class FormingTests
         Assert.Contains(founder.Take<AppendRequest>(), sent => sent.To == Roster.N3);
     }
 
-    /// <summary>What was damaged may have been the entry that names the members, so an operator decides. But the others are not silent.</summary>
+    /// <summary>
+    /// The corrupt entry may be the one that records the members, so an operator decides. The other nodes must not count as silent.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -58,7 +60,7 @@ public sealed class FormingTests
         Assert.Equal(RecoveryStage.Ended, cluster[1].Recovery[^1]);
     }
 
-    /// <summary>n1 asks the others until a silent one counts as missing.</summary>
+    /// <summary>Makes n1 poll the others until a silent one counts as missing.</summary>
     private static void AskAround(Cluster cluster)
     {
         for (int i = 0; i < 15; i++)

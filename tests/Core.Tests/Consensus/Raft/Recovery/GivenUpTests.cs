@@ -6,8 +6,8 @@ using FsCheck.Xunit;
 namespace DEngine.Core.Tests.Raft.Recovery;
 
 /// <summary>
-/// A node that was away while a loss was accepted keeps what may be the only copy of committed entries, although it does not know that they were committed
-/// (invariant Y7; docs/operating/recovery.md).
+/// A node that was unreachable while a loss was accepted keeps what may be the only copy of committed entries, although it does not know
+/// that they were committed (invariant Y7; docs/operating/recovery.md).
 /// </summary>
 public sealed class GivenUpTests
 {
@@ -36,7 +36,9 @@ public sealed class GivenUpTests
         Assert.Equal(last, cluster[3].Raft.Log.Last);
     }
 
-    /// <summary>It has forgotten that it is abandoned, and its leader must not take its word for it any more: else nothing tells it again.</summary>
+    /// <summary>
+    /// A restarted node forgets that it is abandoned. The leader must not rely on its earlier notice, or the node would never find out again.
+    /// </summary>
     [Fact]
     public void It_is_abandoned_again_after_a_restart()
     {
@@ -57,7 +59,7 @@ public sealed class GivenUpTests
         Assert.True(cluster[3].Raft.IsAbandoned);
     }
 
-    /// <summary>Its last entries were never committed: a later leader without them had been elected before the loss.</summary>
+    /// <summary>The node's last entries were never committed, because a later leader without them was elected before the loss.</summary>
     [Fact]
     public void A_node_that_holds_no_more_than_was_kept_follows()
     {
@@ -109,7 +111,7 @@ public sealed class GivenUpTests
         Assert.Equal(leader.Raft.Log.Last, cluster[3].Raft.Log.Last);
     }
 
-    /// <summary>A voter has heard of the candidate's term, then lost the end of its log, then accepted that, and then voted.</summary>
+    /// <summary>A voter learned the candidate's term, lost the end of its log, accepted that loss, and then voted.</summary>
     [Fact]
     public void What_a_leader_writes_is_not_given_up_by_its_own_voters()
     {
@@ -133,8 +135,8 @@ public sealed class GivenUpTests
     }
 
     /// <summary>
-    /// Nodes lose ends of their logs, an operator accepts the loss, and nodes are cut off all the while: what a node still holds of committed entries it never
-    /// replaces, whatever the others have given up. And a node that is abandoned holds something that the leader has not.
+    /// Nodes lose the ends of their logs and are cut off at random, and an operator accepts the losses. A node never replaces a committed entry
+    /// that it still holds, whatever the others have given up. An abandoned node always holds an entry that the leader lacks.
     /// </summary>
     [Property(MaxTest = 200)]
     public void No_node_replaces_a_committed_entry_that_it_holds(int seed)
@@ -212,8 +214,8 @@ public sealed class GivenUpTests
     }
 
     /// <summary>
-    /// n1 commits three entries with n3, and n3 forgets at its restart that they are. n1 loses them, n3 is away, and an operator orders n1 to go on: it and n2
-    /// are a majority.
+    /// n1 commits three entries with n3, which forgets at its restart that they are committed. n1 loses them while n3 is unreachable, and an
+    /// operator makes n1 accept the loss. n1 and n2 are a majority.
     /// </summary>
     private static Cluster WithLoss(out Member leader)
     {
@@ -232,7 +234,7 @@ public sealed class GivenUpTests
         return cluster;
     }
 
-    /// <summary>An operator orders nodes to go on with what there is, and one leads then.</summary>
+    /// <summary>Makes nodes accept their loss, as an operator would, and then elects a leader.</summary>
     private static Member GoOn(Cluster cluster, uint leader, uint[] accepting)
     {
         foreach (uint node in accepting) cluster[node].AcceptLoss();

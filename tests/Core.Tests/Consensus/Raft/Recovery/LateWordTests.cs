@@ -3,7 +3,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>Fills and targets that come when the recovery has gone on without them (Y1, Y5).</summary>
+/// <summary>Covers repairs and recovery targets that arrive after the recovery has continued without them (Y1, Y5).</summary>
 public sealed class LateWordTests
 {
     [Theory]
@@ -75,7 +75,7 @@ public sealed class LateWordTests
         return cluster;
     }
 
-    /// <summary>n2 recovers and has heard n1, which leads; its request is held back.</summary>
+    /// <summary>n2 is recovering and has received a heartbeat from n1, the leader. Its recovery request is held back.</summary>
     private static Cluster Asking(out Letter request)
     {
         var cluster = new Cluster(3);

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A gap in a log is filled from what peers know, downwards from what is behind it (Y5).</summary>
+/// <summary>A gap in a log is filled from the peers' entries, working backward from the entries after the gap (Y5).</summary>
 public sealed class LogFillTests
 {
     [Fact]
@@ -49,7 +49,7 @@ public sealed class LogFillTests
         Assert.False(LogFill.TryAnswer(fill.CreateRequest(Log(1, 1, 1)), other, [], long.MaxValue, [], out _));
     }
 
-    /// <summary>What was lost may have taken the place of entries before the gap, too.</summary>
+    /// <summary>The lost entries may also have replaced entries before the gap.</summary>
     [Fact]
     public void What_precedes_the_gap_is_replaced_where_it_had_been_superseded()
     {

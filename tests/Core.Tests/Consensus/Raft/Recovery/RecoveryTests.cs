@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A node that lacks what it has acknowledged (invariants Y1 to Y3; docs/operating/recovery.md).</summary>
+/// <summary>Covers a node that lacks entries which it has acknowledged (invariants Y1 to Y3; docs/operating/recovery.md).</summary>
 public sealed class RecoveryTests
 {
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RecoveryTests
         cluster.Run();
         Assert.Equal(leader.Raft.Log.LastIndex, leader.Raft.CommitIndex);
 
-        // It is written down: the next life is not recovering.
+        // The end of the recovery is durable, so the next incarnation is not recovering.
         cluster[2].Restart();
         Assert.False(cluster[2].Raft.IsRecovering);
     }
@@ -95,7 +95,7 @@ public sealed class RecoveryTests
     /// DESIGN §5: the leader's commit index on contact is not enough. n3 has acknowledged entry 3, which n1 and n2 hold too: committed. n1 is gone; n2, just
     /// elected, has not committed anything in its term. Brought only to n2's commit index, n3 could help n4 and n5 to forget entry 3.
     /// </summary>
-    /// <summary>Entry A is where it has to be brought, and is committed by the others; B came after it, and nothing comes after B.</summary>
+    /// <summary>Entry A is the recovery target, and the other nodes commit it. Entry B follows A and is the last entry.</summary>
     [Fact]
     public void What_it_has_acknowledged_meanwhile_is_committed_when_it_counts_again()
     {
@@ -142,8 +142,8 @@ public sealed class RecoveryTests
     }
 
     /// <summary>
-    /// A leader remembers what the node has acknowledged and lost; what is there instead may be of another history. The round has been heard, which a negative
-    /// number says, and is not confirmed.
+    /// A leader remembers entries that the node acknowledged and then lost, and the entries that the node has instead may be from another
+    /// history. A negative round number means that the round was received but not confirmed.
     /// </summary>
     [Fact]
     public void A_commit_index_is_believed_only_as_far_as_this_life_has_matched()
@@ -155,7 +155,7 @@ public sealed class RecoveryTests
         Assert.Equal(0, cluster[2].Raft.CommitIndex);
         Assert.Equal(kept, cluster[2].Raft.Log.LastIndex);
 
-        // It has heard the round, and confirms nothing.
+        // The node has received the round, and confirms nothing.
         Assert.Equal(-50, cluster.TakeOne<HeartbeatResponse>(2, 1).Round);
     }
 
@@ -177,7 +177,7 @@ public sealed class RecoveryTests
         Assert.False(cluster[2].Raft.IsRecovering);
     }
 
-    /// <summary>A late copy of a request makes the leader think that a node which is whole is not; it is told otherwise.</summary>
+    /// <summary>A late copy of a recovery request makes the leader think that an intact node is recovering. The node corrects that.</summary>
     [Fact]
     public void A_late_request_does_not_stop_a_node_that_is_whole_from_counting()
     {
@@ -212,7 +212,7 @@ public sealed class RecoveryTests
         Assert.Equal(RecoveryStage.Ended, cluster[1].Recovery[^1]);
         Assert.Equal(RecoveryStage.Ended, cluster[2].Recovery[^1]);
 
-        // The one that had lost nothing was the longest, so nothing is lost after all.
+        // The node that lost nothing had the longest log, so no entry is lost after all.
         for (uint id = 1; id <= 3; id++) Assert.StartsWith(all, Cluster.Terms(cluster[id].Raft), StringComparison.Ordinal);
     }
 
@@ -236,7 +236,7 @@ public sealed class RecoveryTests
         Assert.Equal(LossOutcome.NothingToAccept, cluster[1].Raft.AcceptLoss(cluster.Now).Outcome);
     }
 
-    /// <summary>n1 and n2 have accepted their loss, and n3, which has everything, is to lead. Then its disk goes.</summary>
+    /// <summary>n1 and n2 have accepted their loss, and n3, which has everything, is to lead. Then n3's disk fails.</summary>
     [Fact]
     public void An_operator_can_give_up_the_longest_log_that_is_left_when_it_has_gone_as_well()
     {
@@ -257,7 +257,7 @@ public sealed class RecoveryTests
         Rounds(cluster, 12);
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 
-        // It may only be frozen: nothing of it is given up before the order names it.
+        // n3 may only be frozen, so its log is not given up until the admin request names it.
         var refused = new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
         Assert.Equal(refused, cluster[1].Raft.AcceptLoss(cluster.Now));
         Assert.Equal(refused, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1)));
@@ -273,7 +273,7 @@ public sealed class RecoveryTests
             Assert.Equal([RecoveryStage.LossOrdered, RecoveryStage.MembersMissing, RecoveryStage.Ended], cluster[id].Recovery[^3..]);
     }
 
-    /// <summary>n3 has everything, and runs: the others wait for it, whatever they are ordered.</summary>
+    /// <summary>n3 has everything and is running, so the others wait for it regardless of the admin request.</summary>
     [Fact]
     public void An_order_to_accept_a_loss_is_answered_with_the_longest_log_that_is_known()
     {
@@ -286,14 +286,14 @@ public sealed class RecoveryTests
         Assert.Equal(answer, cluster[1].Raft.AcceptLoss(cluster.Now));
         Assert.Equal(answer, cluster[1].Raft.AcceptLoss(cluster.Now, new NodeId(3)));
 
-        // n2 has heard of no other log yet.
+        // n2 does not know of any other log yet.
         Assert.Equal(new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(1)), cluster[2].Raft.AcceptLoss(cluster.Now));
         var alone = new LossAnswer(LossOutcome.Accepted, new NodeId(2), cluster[2].Raft.Log.Last);
         Assert.Equal(alone, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1), new NodeId(3)));
     }
 
     /// <summary>
-    /// Seed 3425: all had lost something and settled on what was left, and then the old leader's messages from before that arrived. They are of the same term.
+    /// Seed 3425: all nodes had lost entries and accepted the loss. Then earlier messages from the old leader arrived, with the same term.
     /// </summary>
     [Fact]
     public void Late_messages_of_the_leader_before_an_accepted_loss_neither_end_the_recovery_nor_commit_what_is_gone()
@@ -343,7 +343,7 @@ public sealed class RecoveryTests
         Assert.False(cluster[2].Raft.IsRecovering || cluster[3].Raft.IsRecovering);
     }
 
-    /// <summary>One node of three is gone, and another loses power once: no majority is lost, and still there can be no leader.</summary>
+    /// <summary>One node of three is down, and another loses power once. No majority has lost data, and yet no leader can be elected.</summary>
     [Fact]
     public void Who_waits_for_silent_members_says_so_after_a_while_and_gives_nothing_up()
     {
@@ -399,7 +399,7 @@ public sealed class RecoveryTests
         }
     }
 
-    /// <summary>The election timeout of each voter passes, one after another.</summary>
+    /// <summary>Lets the election timeout of each voter expire, one after another.</summary>
     private static void Rounds(Cluster cluster, int times)
     {
         for (int i = 0; i < times; i++)

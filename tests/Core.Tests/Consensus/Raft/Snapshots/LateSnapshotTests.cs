@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Raft.Snapshots;
 
 /// <summary>
-/// A snapshot that was still being checked when its leader had gone: what it holds may have been given up since, by an accepted loss (K3, Y3).
+/// Covers a snapshot that was still being verified when its leader went down. An accepted loss may have discarded its contents since (K3, Y3).
 /// </summary>
 public sealed class LateSnapshotTests
 {
@@ -54,8 +54,8 @@ public sealed class LateSnapshotTests
     }
 
     /// <summary>
-    /// Node 2 has got all bytes of leader 1's snapshot, and they are still being checked. Leader 1 is gone for good, node 3 has lost power and entries, and an
-    /// operator orders it to go on: node 2 leads without what the snapshot holds.
+    /// Node 2 has received all bytes of leader 1's snapshot, and is still verifying them. Leader 1 is permanently down, node 3 has lost power and
+    /// entries, and an operator makes it accept the loss. Node 2 then leads without the entries in the snapshot.
     /// </summary>
     private static Cluster GivenUp(out SnapshotId late)
     {

@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Raft.Snapshots;
 
 /// <summary>
-/// A directory that was put back to an older image of itself has forgotten votes and entries. A node that has heard a later life of it tells it so, and ignores
-/// its messages (Z4).
+/// A directory that was rolled back to a stale copy has forgotten votes and entries. A node that has seen a later incarnation of that
+/// directory notifies it and ignores its messages (Z4).
 /// </summary>
 public sealed class OlderImageTests
 {
@@ -126,7 +126,7 @@ public sealed class OlderImageTests
         Assert.Empty(cluster.Take<PreVoteRequest>(3));
     }
 
-    /// <summary>Entry 2 is on n1 and was on n3, whose directory is older now; n1 is away.</summary>
+    /// <summary>Entry 2 is on n1, and was on n3 before its directory was rolled back. n1 is unreachable.</summary>
     private static Cluster WithForgottenEntry(int starts)
     {
         Cluster cluster = Formed();

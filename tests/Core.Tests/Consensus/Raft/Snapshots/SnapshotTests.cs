@@ -255,7 +255,7 @@ public sealed class SnapshotTests
         Assert.True(cluster[2].Raft.IsLeader || cluster[3].Raft.IsLeader, "a node whose disk works leads");
     }
 
-    /// <summary>Nothing is to be written, so only the reads tell (seed 2816: a follower waited for its snapshot for ever).</summary>
+    /// <summary>There are no writes, so only the reads reveal the hang (seed 2816: a follower waited for its snapshot forever).</summary>
     [Fact]
     public void A_leader_that_cannot_read_its_snapshot_hands_over()
     {
@@ -289,7 +289,9 @@ public sealed class SnapshotTests
         Assert.Equal(Role.Follower, leader.Raft.Role);
     }
 
-    /// <summary>With entry 2 on two disks of three, those two have room; with entry 2 on one disk, writes would be refused there as well.</summary>
+    /// <summary>
+    /// If entry 2 is on two of three disks, those two have free space. If it is on only one, another leader would reject writes too.
+    /// </summary>
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, true)]
@@ -332,7 +334,7 @@ public sealed class SnapshotTests
         throw new ArgumentException($"no peer {peer}");
     }
 
-    /// <summary>Heartbeats go on until whatever was lost has been asked for again.</summary>
+    /// <summary>Sends heartbeats until everything that was lost has been requested again.</summary>
     private static void Settle(Cluster cluster)
     {
         for (TimeSpan passed = default; passed < Patience * 3; passed += cluster.Options.HeartbeatInterval)

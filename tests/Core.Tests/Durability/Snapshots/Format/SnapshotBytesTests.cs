@@ -14,7 +14,7 @@ public sealed class SnapshotBytesTests
         Assert.Equal((0, 0), (bytes.Length, bytes.Span.Length));
     }
 
-    /// <summary>The pool gives a thread the array back that it has returned last.</summary>
+    /// <summary>The pool gives a thread the array that the thread returned last.</summary>
     [Fact]
     public void Released_memory_serves_one_next_user_however_often_it_is_released()
     {

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Snapshots.Work;
 
-/// <summary>Writes down its calls, and answers as a test has told it to.</summary>
+/// <summary>Records its calls, and returns the results that a test has set.</summary>
 internal sealed class ScriptedSnapshotStorage : ISnapshotStorage
 {
     private readonly List<string> _calls = [];
@@ -15,20 +15,20 @@ internal sealed class ScriptedSnapshotStorage : ISnapshotStorage
 
     public bool MayUseReserve { get; set; }
 
-    /// <summary>Calls that begin with this find no room; null: there is room.</summary>
+    /// <summary>Calls that start with this prefix fail with a full disk. If it is null, no call fails.</summary>
     public string? FullAt { get; set; }
 
-    /// <summary>What there is of a snapshot when it is begun.</summary>
+    /// <summary>The number of bytes that are already stored when the receipt of a snapshot begins.</summary>
     public long ReceivedBefore { get; set; }
 
     public Func<SnapshotRestore, SnapshotCheck> Check { get; set; } = _ => SnapshotCheck.Whole;
 
-    /// <summary>From the number of bytes asked for to the answer.</summary>
+    /// <summary>Maps the number of bytes requested to the result of the read.</summary>
     public Func<int, int> OnRead { get; set; } = length => length;
 
     public ScrubStep Found { get; set; }
 
-    /// <summary>The calls since this was last asked.</summary>
+    /// <summary>Returns and clears the recorded calls.</summary>
     public string TakeCalls()
     {
         string calls = string.Join(", ", _calls);

@@ -54,7 +54,7 @@ public sealed partial class SnapshotStepTests
         Assert.Equal("read 10 at 40, read 10 at 40, read 10 at 40, make room", _storage.TakeCalls());
     }
 
-    /// <summary>The pool gives a thread the array back that it has returned last.</summary>
+    /// <summary>The pool gives a thread the array that the thread returned last.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Snapshots.Work;
 
-/// <summary>What <see cref="SnapshotWork"/> asks of the storage for each request, what it answers, and what it lets go of.</summary>
+/// <summary>Covers the storage calls that <see cref="SnapshotWork"/> makes for each request, its results, and what it releases.</summary>
 public sealed partial class SnapshotStepTests : IDisposable
 {
     private const string WholeSave = "begin 1 at 0.1, write State 3, write Digest 32, finish";
@@ -52,7 +52,7 @@ public sealed partial class SnapshotStepTests : IDisposable
         Assert.Equal((false, 0), (_work.IsSaving, _machine.Held));
     }
 
-    /// <summary>A peer that has lost many values asks for them without end.</summary>
+    /// <summary>A peer that has lost many values requests them continuously.</summary>
     [Fact]
     public void Short_jobs_that_never_run_out_hold_up_neither_a_save_nor_a_transfer()
     {
@@ -157,7 +157,7 @@ public sealed partial class SnapshotStepTests : IDisposable
 
     private SnapshotRequest.Save Save() => new(_driver.Applier.Capture(level: FeatureLevel.First));
 
-    /// <summary>Afterwards the storage has the calls of this request alone.</summary>
+    /// <summary>Runs one request. Afterwards the storage has recorded only that request's calls.</summary>
     private SnapshotResult? Do(SnapshotRequest request)
     {
         _storage.TakeCalls();
