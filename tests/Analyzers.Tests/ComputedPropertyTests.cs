@@ -72,7 +72,7 @@ public sealed class ComputedPropertyTests
         """);
 
     [Fact]
-    public async Task The_warning_names_the_property_and_its_cure()
+    public async Task The_warning_names_the_property_and_the_fix()
     {
         Diagnostic warning = Assert.Single(await Compile(Shop("public bool IsExpired => ValidUntil < DateTimeOffset.UtcNow;")).AnalyzeAsync());
         string message = warning.GetMessage(CultureInfo.InvariantCulture);

@@ -35,24 +35,24 @@ public sealed class CultureTests
         """;
 
     [Fact]
-    public Task Texts_warn_in_a_state_machine_without_a_version() => AssertMarkedAsync(Machine(Texts, version: 0));
+    public Task Culture_sensitive_text_operations_warn_in_a_state_machine_without_a_version() => AssertMarkedAsync(Machine(Texts, version: 0));
 
     [Fact]
-    public async Task Texts_do_not_warn_under_the_invariant_culture_of_a_version() => Assert.Empty(await Compile(Machine(Texts)).AnalyzeAsync());
+    public async Task Culture_sensitive_text_operations_do_not_warn_in_a_versioned_state_machine() => Assert.Empty(await Compile(Machine(Texts)).AnalyzeAsync());
 
     [Fact]
     public Task Comparisons_warn_in_a_state_machine_without_a_version() => AssertMarkedAsync(Machine(Comparisons, version: 0));
 
     [Fact]
-    public Task Comparisons_are_suggestions_under_a_version() =>
+    public Task Comparisons_are_suggestions_in_a_versioned_state_machine() =>
         AssertMarkedAsync(Machine(Comparisons.Replace("DENGINE007", "DENGINE010", StringComparison.Ordinal)));
 
     [Fact]
-    public async Task A_program_without_cultures_gets_no_such_warning() =>
+    public async Task An_application_with_invariant_globalization_gets_no_culture_warning() =>
         Assert.Empty(await Compile(Machine(Texts + "\n" + Comparisons, version: 0)).AnalyzeAsync(invariantGlobalization: true));
 
     [Fact]
-    public Task What_all_cultures_agree_on_does_not_warn() => AssertMarkedAsync(Machine("""
+    public Task Culture_independent_operations_do_not_warn() => AssertMarkedAsync(Machine("""
         Use($"T{context.Index} {order.Count:D4} {order.Count:x} {order.Name} {context.Time} {order.Date:O} {Guid.Empty}" + order.Count);
         Use(int.Parse(order.Name).ToString());
         Use(order.Price.ToString("F2", CultureInfo.InvariantCulture));
@@ -66,7 +66,7 @@ public sealed class CultureTests
         """, version: 0));
 
     [Fact]
-    public Task A_sorted_collection_of_strings_that_the_state_could_hold_warns_under_a_version_too() => AssertMarkedAsync(Machine("""
+    public Task A_sorted_collection_of_strings_that_the_state_could_hold_warns_even_in_a_versioned_state_machine() => AssertMarkedAsync(Machine("""
         ImmutableSortedSet<string> names = ["a", "B"]; // DENGINE007
         Use(names);
         Use(new Group([])); // DENGINE007

@@ -46,7 +46,7 @@ public sealed class EqualityTests
         """));
 
     [Fact]
-    public Task Searching_and_grouping_such_records_warns() => AssertMarkedAsync(Types + Kitchen("""
+    public Task Searching_and_grouping_records_that_hold_collections_warns() => AssertMarkedAsync(Types + Kitchen("""
         Use(hall.Waiting.Contains(order)); // DENGINE012
         Use(hall.Waiting.Remove(order)); // DENGINE012
         Use(hall.Waiting.Remove(order, EqualityComparer<Order>.Default)); // DENGINE012
@@ -119,7 +119,7 @@ public sealed class EqualityTests
         """));
 
     [Fact]
-    public Task An_item_is_found_again_in_the_collection_that_it_came_from() => AssertMarkedAsync(Types + Kitchen("""
+    public Task Searching_for_an_item_in_the_collection_that_it_came_from_gives_no_warning() => AssertMarkedAsync(Types + Kitchen("""
         Use(hall.Waiting.Remove(hall.Waiting.First(waiting => waiting.Id == 1)));
         if (hall.Waiting.Find(waiting => waiting.Id == 1) is not { } found) return (hall, null);
         Use(hall.Waiting.Replace(found, found with { Id = 2 }));
@@ -135,7 +135,7 @@ public sealed class EqualityTests
         """, "static Hall Tidy(Hall hall) => hall.Tables.IsEmpty ? hall : hall with { Tables = [] };"));
 
     [Fact]
-    public Task An_own_equality_that_compares_or_hashes_a_reference_warns() => AssertMarkedAsync(Types + Kitchen("""
+    public Task Custom_equality_that_compares_or_hashes_a_reference_warns() => AssertMarkedAsync(Types + Kitchen("""
         Use(new Tray(order.Dishes) == new Tray(other.Dishes));
         Use(hall.Waiting.Contains(order, new ByDishes()));
         Use(new Plate(order.Dishes) == new Plate(other.Dishes));
@@ -159,7 +159,7 @@ public sealed class EqualityTests
         """));
 
     [Fact]
-    public Task The_records_of_another_project_are_judged_alike() => AssertMarkedAsync(Kitchen("""
+    public Task Records_from_another_project_are_checked_the_same_way() => AssertMarkedAsync(Kitchen("""
         Use(hall.Waiting.Contains(order)); // DENGINE012
         Use(order == other); // DENGINE012
         Use(hall.Rounds[0] == hall.Rounds[1]); // DENGINE012
@@ -180,7 +180,7 @@ public sealed class EqualityTests
         """);
 
     [Fact]
-    public Task An_own_encoding_may_keep_the_identity_of_its_objects() => AssertMarkedAsync(Types + $$"""
+    public Task Reference_equality_of_a_class_is_only_a_suggestion_in_a_state_machine_with_custom_encoding() => AssertMarkedAsync(Types + $$"""
         class Door : IStateMachine
         {
             readonly List<Guest> _inside = [], _waiting = [];

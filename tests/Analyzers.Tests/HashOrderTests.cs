@@ -26,7 +26,7 @@ public sealed class HashOrderTests
         """));
 
     [Fact]
-    public Task An_order_that_reaches_a_result_warns() => AssertMarkedAsync(Machine(Collections + """
+    public Task Hash_order_that_affects_a_result_warns() => AssertMarkedAsync(Machine(Collections + """
         Use(ImmutableHashSet.Create("north", "south").First()); // DENGINE006
         Use(set?.First()); // DENGINE006
         Use(set.Where(tag => tag != "").Select(tag => tag.Length).ToList()); // DENGINE006
@@ -99,7 +99,7 @@ public sealed class HashOrderTests
         """));
 
     [Fact]
-    public Task An_order_that_matters_only_for_some_data_is_a_suggestion() => AssertMarkedAsync(Machine(Collections + """
+    public Task Hash_order_that_matters_only_for_some_data_is_a_suggestion() => AssertMarkedAsync(Machine(Collections + """
         Use(counts.First(pair => pair.Value == 3)); // DENGINE010
         Use(counts.OrderBy(pair => pair.Value).First()); // DENGINE010
         foreach (string tag in set) if (tag.Length == 3) return (state, tag); // DENGINE010
@@ -134,7 +134,7 @@ public sealed class HashOrderTests
         """));
 
     [Fact]
-    public Task A_dictionary_in_the_state_warns_if_it_loses_items() => AssertMarkedAsync($$"""
+    public Task Enumerating_a_dictionary_in_the_state_warns_if_items_are_removed_from_it() => AssertMarkedAsync($$"""
         class Queue : IStateMachine
         {
             readonly Dictionary<int, byte> _open = [], _all = [];

@@ -99,7 +99,7 @@ public sealed class ImplicitCallTests
         """));
 
     [Fact]
-    public Task The_end_of_a_using_is_checked() => AssertMarkedAsync(Machine("""
+    public Task The_Dispose_call_of_a_using_is_checked() => AssertMarkedAsync(Machine("""
         using (new Block()) Use(1);
         using IDisposable declared = new Declared();
         using var scope = new Scope();

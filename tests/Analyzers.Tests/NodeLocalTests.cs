@@ -50,7 +50,7 @@ public sealed class NodeLocalTests
         """, "public DEngineClient Store { get; init; } public IConfiguration Settings { get; init; }"));
 
     [Fact]
-    public Task Parsing_warns_if_a_text_can_get_the_zone_of_the_node() => AssertMarkedAsync(Machine("""
+    public Task Parsing_a_date_warns_if_it_can_use_the_time_zone_of_the_node() => AssertMarkedAsync(Machine("""
         Use(DateTimeOffset.Parse(order.Name, CultureInfo.InvariantCulture)); // DENGINE008
         Use(DateTimeOffset.Parse("2026-03-01")); // DENGINE008
         Use(DateTimeOffset.TryParseExact(order.Name, "yyyy-MM-dd", null, DateTimeStyles.None, out _)); // DENGINE008
@@ -85,7 +85,7 @@ public sealed class NodeLocalTests
         """));
 
     [Fact]
-    public Task Logs_metrics_and_the_texts_of_exceptions_may_differ() => AssertMarkedAsync(Machine("""
+    public Task Node_local_values_in_logs_metrics_and_exception_messages_do_not_warn() => AssertMarkedAsync(Machine("""
         long start = Stopwatch.GetTimestamp();
         var watch = Stopwatch.StartNew();
         log.LogInformation("{Node} sold at {Time}", Environment.MachineName, Describe());
@@ -135,7 +135,7 @@ public sealed class NodeLocalTests
         """));
 
     [Fact]
-    public Task A_field_that_each_command_sets_first_is_as_good_as_its_value() => AssertMarkedAsync(Machine("""
+    public Task A_field_that_each_command_sets_before_reading_warns_only_if_its_value_does() => AssertMarkedAsync(Machine("""
         _time = context.Time;
         _dice = new Random(order.Count);
         _date = DateTime.UtcNow; // DENGINE004

@@ -7,7 +7,7 @@ namespace DEngine.Analyzers.Tests;
 public sealed class ReachTests
 {
     [Fact]
-    public Task Whatever_Apply_runs_is_checked() => AssertMarkedAsync(Machine("""
+    public Task All_code_that_Apply_runs_is_checked() => AssertMarkedAsync(Machine("""
         Use(Method<int>() + Property + new Receipt { Setter = 1 }[0] + (new Receipt() + 1));
         Use(order.Tags.Select(tag => DateTime.Now)); // DENGINE004
         Use(order.Tags.Select(Group));
@@ -64,7 +64,7 @@ public sealed class ReachTests
         """);
 
     [Fact]
-    public Task A_command_may_bring_its_own_id_and_date() => AssertMarkedAsync("""
+    public Task A_command_may_initialize_its_own_id_and_date() => AssertMarkedAsync("""
         record Buy { public Guid Id { get; init; } = Guid.NewGuid(); public DateTime At { get; } = DateTime.UtcNow; }
         record Ticket { public Guid Id { get; init; } = Guid.NewGuid(); public DateTime At { get; init; } }
         class Shop() : JsonStateMachine<int, Buy, Ticket>(0)
@@ -122,7 +122,7 @@ public sealed class ReachTests
         """));
 
     [Fact]
-    public async Task A_warning_names_the_shortest_path_and_what_to_write()
+    public async Task A_warning_names_the_shortest_call_path_and_the_fix()
     {
         string members = "object Detour() => Confirm(); object Confirm() => Expiry; static DateTime Expiry => DateTime.UtcNow;";
         Diagnostic warning = Assert.Single(await Compile(Machine("Use(Detour()); Use(Confirm());", members)).AnalyzeAsync());
@@ -135,7 +135,7 @@ public sealed class ReachTests
     }
 
     [Fact]
-    public async Task A_helper_that_countless_paths_reach_warns_once_and_briefly()
+    public async Task A_helper_with_very_many_call_paths_gets_one_warning_with_a_shortened_path()
     {
         const int Depth = 1000;
         string members = string.Concat(Enumerable.Range(0, Depth).Select(step => $"long M{step}() => M{step + 1}() + M{step + 1}();\n"));

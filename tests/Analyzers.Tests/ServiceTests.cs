@@ -30,7 +30,7 @@ public sealed class ServiceTests
         """));
 
     [Fact]
-    public Task What_the_context_offers_gives_no_warning() => AssertMarkedAsync(Service("""
+    public Task Using_the_members_of_ApplyContext_gives_no_warning() => AssertMarkedAsync(Service("""
         AddCommand<Buy, long>((sold, buy, context) =>
         {
             context.Schedule($"{context.NewGuid()} {context.UtcNow} {sold / 2.0}", TimeSpan.FromSeconds(context.NextRandom(60)), new Expire());
