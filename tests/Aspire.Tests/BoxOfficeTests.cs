@@ -24,7 +24,7 @@ public sealed class BoxOfficeTests : IDisposable
     }
 
     [Fact]
-    public async Task Through_a_killed_leader_each_seat_is_sold_and_paid_once_and_mailed_and_holds_expire_and_the_feed_has_no_gap()
+    public async Task Despite_a_leader_kill_each_seat_is_sold_and_paid_once_and_mailed_and_holds_expire_and_the_feed_has_no_gap()
     {
         await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Tickets_AppHost>(_patience.Token);
         IReadOnlyList<ProjectResource> instances = builder.Resources.OfType<DEngineResource>().Single().Instances;

@@ -57,7 +57,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_missing_reference_ends_the_start_and_is_named()
+    public async Task A_missing_connection_string_fails_startup_and_is_named()
     {
         HostApplicationBuilder builder = Builder();
         builder.AddDEngineClient("store");
