@@ -18,7 +18,7 @@ public sealed class FirstCommandTests
     [InlineData(2, null)]
     [InlineData(1, "MachinesUnannounced")]
     [InlineData(null, "MachinesUnannounced")]
-    public void It_waits_while_the_log_has_an_unapplied_announcement_of_an_older_program_or_of_one_without_the_state_machine(int? version, string? cause)
+    public void The_first_command_waits_while_an_unapplied_announcement_has_an_older_version_or_lacks_the_state_machine(int? version, string? cause)
     {
         using var set = new StateMachineSet(store: null, new NamedStateMachine("sum", new Sum(2)));
         using var restarted = new StateMachineSet(store: null, version is { } some ? [new NamedStateMachine("sum", new Sum(some))] : []);

@@ -46,7 +46,7 @@ public sealed class HaltWatchTests : IDisposable
     }
 
     [Fact]
-    public void Halts_and_restarts_from_before_the_start_of_a_node_do_not_make_it_ready()
+    public void Halts_and_restarts_from_before_a_nodes_startup_do_not_make_it_ready()
     {
         Send(nameof(Poison));
         Assert.False(IsReady());
@@ -60,7 +60,7 @@ public sealed class HaltWatchTests : IDisposable
     }
 
     [Fact]
-    public void A_command_that_halts_all_nodes_leaves_them_ready_at_every_moment_also_beside_a_mended_one()
+    public void A_command_that_halts_all_nodes_leaves_them_ready_at_every_moment_even_after_one_is_repaired()
     {
         HaltWhileRunning();
         Report(2, isHalted: true);
@@ -81,7 +81,7 @@ public sealed class HaltWatchTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_was_down_when_all_others_halted_leaves_them_ready_also_when_it_brings_the_mend()
+    public void A_member_that_was_down_when_all_others_halted_leaves_them_ready_even_when_it_returns_with_a_fix()
     {
         _down.Add(3);
         HaltWhileRunning();
@@ -129,7 +129,7 @@ public sealed class HaltWatchTests : IDisposable
     }
 
     [Fact]
-    public void A_peers_state_makes_a_node_ready_again_that_has_halted_while_it_ran()
+    public void A_node_that_halted_while_running_is_ready_again_with_a_peers_state()
     {
         HaltWhileRunning();
         _now += Patience;
@@ -139,7 +139,7 @@ public sealed class HaltWatchTests : IDisposable
     }
 
     [Fact]
-    public void A_node_with_a_peers_state_is_ready_when_a_second_node_of_three_may_be_in_the_same_case()
+    public void A_node_with_a_peers_state_is_ready_when_a_second_node_of_three_may_be_in_the_same_situation()
     {
         FailInReplayAndTakePeersState();
         Start(2, starts: 2);

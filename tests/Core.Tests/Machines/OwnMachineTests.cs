@@ -49,7 +49,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
     }
 
     [Fact]
-    public void A_command_of_another_version_is_refused_before_the_log_and_stops_the_node_behind_it()
+    public void A_command_of_another_version_is_rejected_before_the_log_and_stops_the_node_if_it_is_applied()
     {
         byte[] newer = new Holder<Pair>(new(0, 0)).Encode(new(1, 2));
         var older = new Holder<Single>(new(0));
@@ -59,7 +59,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
     }
 
     [Fact]
-    public void A_state_that_a_snapshot_would_not_give_back_is_refused_by_name()
+    public void A_state_that_would_not_survive_a_snapshot_is_rejected_with_the_cause()
     {
         static void Refused<T>(T state, string why) =>
             Assert.Contains(why, Assert.Throws<NotSupportedException>(() => new Holder<T>(state)).Message, StringComparison.Ordinal);
@@ -74,7 +74,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
     }
 
     [Fact]
-    public void A_command_that_would_lose_a_value_is_refused_and_usual_ones_are_not()
+    public void A_command_that_would_lose_a_value_is_rejected_and_usual_ones_are_not()
     {
         static byte[] Encode<T>(T command) => new Sink<T>().Encode(command);
 
@@ -84,7 +84,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
     }
 
     [Fact]
-    public void An_older_version_takes_a_new_optional_parameter_until_it_is_used_and_no_new_enum_member()
+    public void An_older_version_accepts_a_new_optional_parameter_until_it_is_used_and_no_new_enum_member()
     {
         var newer = new Sink<Optional>();
         Assert.True(new Sink<Single>().CanApply(newer.Encode(new(1))));

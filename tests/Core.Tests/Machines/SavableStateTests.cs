@@ -18,7 +18,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void A_command_that_would_make_the_state_unsavable_is_refused_with_the_path_and_the_cure()
+    public void A_command_that_would_make_the_state_unsavable_is_rejected_with_the_path_and_the_fix()
     {
         Refused(Chain(300), "state[].Value.Before.Before", "is nested more than 256 deep. Keep a history in an ImmutableList");
         Refused(Local, "state[].Value is a DateTime of kind Local");
@@ -43,7 +43,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void Whatever_can_be_saved_is_accepted()
+    public void A_state_that_can_be_saved_is_accepted()
     {
         Accepted((double.NaN, float.PositiveInfinity, Half.NegativeInfinity, -0.0, 0.00m));
         Accepted(ImmutableList.Create(double.NaN, double.NegativeInfinity));
@@ -58,7 +58,7 @@ public sealed class SavableStateTests
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(40)]
-    public void A_history_grows_exactly_as_deep_as_a_snapshot_can_be_and_other_commands_go_on(int others)
+    public void A_history_grows_exactly_as_deep_as_a_snapshot_can_be_and_other_commands_still_succeed(int others)
     {
         var service = new ChangingService<ImmutableList<Entry>>([.. Enumerable.Repeat(Chain(1), others + 1)]);
         int notes = 1;
@@ -77,7 +77,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void A_stored_fault_refuses_no_command_and_excuses_no_new_one()
+    public void An_unsavable_value_in_the_stored_state_causes_no_rejection_and_does_not_allow_a_new_one()
     {
         var service = new ChangingService<ImmutableList<DateTime>>([]) { Level = FeatureLevel.Fourth };
         Assert.Null(service.Apply(times => [Local, Local]));
@@ -91,7 +91,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void The_answer_does_not_depend_on_what_two_states_share_in_memory()
+    public void The_result_of_the_check_does_not_depend_on_what_two_states_share_in_memory()
     {
         Box<DateTime>[] items = [new(Local), new(Local), new(default), new(default)];
         Explore(ImmutableList<Box<DateTime>>.Empty, list => list,
@@ -123,7 +123,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void The_mark_that_a_command_shrinks_decides_nothing()
+    public void Marking_a_command_as_shrinking_does_not_affect_the_check()
     {
         var service = new ChangingService<ImmutableArray<int>>([1]);
         Assert.Contains("state is an ImmutableArray that was never set", service.Apply(_ => default, shrinks: true), StringComparison.Ordinal);
@@ -131,7 +131,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void A_raise_fails_at_once_if_its_state_could_not_be_saved()
+    public void A_version_upgrade_fails_immediately_if_its_state_could_not_be_saved()
     {
         var service = new ChangingService<ImmutableList<DateTime>>([]);
         Assert.Contains("state[] is a DateTime",
@@ -140,7 +140,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void The_start_warns_of_what_it_cannot_check()
+    public void Startup_warns_of_members_that_it_cannot_check()
     {
         string warning = Assert.Single(new ChangingService<ImmutableList<Basket>>([]).Warnings);
         Assert.Contains("Basket.Dearest is computed for each snapshot, and must never throw: mark it [JsonIgnore]", warning, StringComparison.Ordinal);
@@ -153,7 +153,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void Null_is_refused_where_the_options_allow_none()
+    public void Null_is_rejected_where_the_options_do_not_allow_it()
     {
         var service = new ChangingService<Card>(new Card(1, []), new JsonSerializerOptions { RespectNullableAnnotations = true });
         Assert.Contains("state.Notes is null", service.Apply(card => card with { Notes = null! }), StringComparison.Ordinal);
@@ -195,7 +195,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void The_check_of_a_command_costs_what_it_has_changed_and_not_the_state()
+    public void The_cost_of_checking_a_command_depends_on_its_changes_and_not_on_the_size_of_the_state()
     {
         Payment[] many = [.. Enumerable.Range(0, 20_000).Select(i => new Payment(i))];
         var large = new Tenant([.. many], ImmutableQueue.CreateRange(many), many.ToImmutableSortedDictionary(payment => payment.Cents, payment => payment));
@@ -237,7 +237,7 @@ public sealed class SavableStateTests
     }
 
     [Fact]
-    public void Moving_or_copying_collections_is_refused_exactly_if_the_state_gains_a_fault()
+    public void Moving_or_copying_collections_is_rejected_exactly_if_the_state_gains_a_fault()
     {
         ImmutableList<DateTime> faulty = [Local];
         ImmutableList<DateTime>[] lists = [null!, [default], faulty, faulty.Add(Local)];

@@ -29,7 +29,7 @@ public sealed class ServiceTests : IDisposable
     public void Dispose() => _set.Dispose();
 
     [Fact]
-    public void A_timer_fires_once_and_only_after_its_whole_delay()
+    public void A_timer_fires_once_and_only_after_its_full_delay()
     {
         Send("Remind", """{"Key":"a","Ms":100}""");
         FireAt(100);
@@ -89,7 +89,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void What_Emit_does_is_the_same_before_and_after_a_restart()
+    public void Emit_behaves_the_same_before_and_after_a_restart()
     {
         Note("first");
         ServiceStatus before = Note("untyped").Status;
@@ -98,7 +98,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void A_timer_that_nothing_would_fire_is_refused()
+    public void A_timer_that_nothing_would_fire_is_rejected()
     {
         var reply = new ArrayBufferWriter<byte>();
         ((IStateMachine)new Desk()).Apply(_context, Call("Remind", """{"Key":"a","Ms":1}""").Encode([]).Span[1..], reply);
@@ -128,7 +128,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void Idempotency_keys_give_way_to_newer_ones_but_never_within_a_minute()
+    public void Idempotency_keys_are_evicted_for_newer_ones_but_never_within_a_minute()
     {
         RememberedKeys calls = RememberedKeys.Empty;
         IdempotencyBounds bounds = IdempotencyBounds.Default;
@@ -142,7 +142,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void Ids_are_the_same_for_one_entry_and_differ_between_draws_entries_and_histories()
+    public void Ids_are_the_same_for_one_entry_and_differ_between_calls_entries_and_lineages()
     {
         string Draw(long index, ulong history)
         {
@@ -173,7 +173,7 @@ public sealed class ServiceTests : IDisposable
     [InlineData("Note", """{"Text":"a","Until":"2020-01-01"}""", "no zone")]
     [InlineData("Note", """{"Text":""", "not a valid Note")]
     [InlineData("Note", "null", "null")]
-    public void A_remote_command_that_is_hidden_or_malformed_is_refused_with_its_cause(string message, string json, string cause)
+    public void A_remote_command_that_is_hidden_or_malformed_is_rejected_with_its_cause(string message, string json, string cause)
     {
         ServiceCommand.Call call = Call(message, json) with { IsRemote = true };
         Assert.False(_set.CanApply(call.Encode(Prefix).Span));
@@ -198,7 +198,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void A_reader_goes_on_from_its_position_or_is_told_why_it_cannot()
+    public void A_reader_continues_from_its_position_or_gets_the_reason_why_it_cannot()
     {
         Apply(new ServiceCommand.Configure(EventBytesMax: 600, []));
         for (int i = 0; i < 5; i++) Note($"{i}");
@@ -220,7 +220,7 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void Below_level_0_4_the_store_answers_a_call_as_earlier_releases_do()
+    public void Below_level_0_4_the_store_replies_to_a_call_as_earlier_releases_do()
     {
         (ArrayBufferWriter<byte> reply, ArrayBufferWriter<byte> expected) = (new(), new());
         byte[] call = Call("Note", """{"Text":"a"}""").Encode(Prefix).Span.ToArray();

@@ -6,7 +6,7 @@ namespace DEngine.Core.Tests.Nodes;
 public sealed class DeadlineTests
 {
     [Fact]
-    public void A_node_does_not_sleep_on_something_that_is_to_be_persisted()
+    public void A_node_does_not_sleep_while_it_has_something_to_persist()
     {
         Node node = new LoneNode().Start(voters: 3);
         node.Pump(TimeSpan.Zero);

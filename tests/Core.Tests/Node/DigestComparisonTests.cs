@@ -16,7 +16,7 @@ public sealed class DigestComparisonTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Where_nothing_is_wrong_everything_is_confirmed_and_nobody_doubts(int nodes)
+    public void Equal_states_are_confirmed_and_no_node_reports_a_mismatch(int nodes)
     {
         var cluster = new ComparedCluster(nodes);
         for (int i = 0; i < 20; i++) cluster.Put($"k{i % 3}", $"{i}");
@@ -57,7 +57,7 @@ public sealed class DigestComparisonTests
 
     /// <summary>The leader is only one vote in the majority that it reports (M2).</summary>
     [Fact]
-    public void Nobody_stops_by_the_word_of_a_leader_that_says_a_majority_differs()
+    public void No_node_stops_merely_because_the_leader_reports_that_a_majority_differs()
     {
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
@@ -98,7 +98,7 @@ public sealed class DigestComparisonTests
     [InlineData(AppliedDigests.DefaultSpacing)]
     [InlineData(AppliedDigests.DefaultSpacing + 1)]
     [InlineData((3 * AppliedDigests.DefaultSpacing) + 500)]
-    public void Who_leads_behind_a_snapshot_compares_what_has_been_applied_since(long entries)
+    public void A_leader_that_started_from_a_snapshot_compares_the_entries_applied_since(long entries)
     {
         var cluster = new ComparedCluster(3, entries);
         cluster.Put("k", "1");
@@ -110,7 +110,7 @@ public sealed class DigestComparisonTests
     }
 
     [Fact]
-    public void Of_two_that_differ_neither_serves_anything()
+    public void If_the_only_two_nodes_differ_neither_serves_anything()
     {
         var cluster = new ComparedCluster(2);
         cluster.Put("k", "1");
@@ -134,7 +134,7 @@ public sealed class DigestComparisonTests
     }
 
     [Fact]
-    public void Nobody_knows_who_is_right_until_the_third_is_heard()
+    public void A_mismatch_between_two_nodes_is_unresolved_until_the_third_reports()
     {
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
@@ -160,7 +160,7 @@ public sealed class DigestComparisonTests
     }
 
     [Fact]
-    public void Who_comes_late_is_compared_when_it_gets_there()
+    public void A_lagging_node_is_compared_when_it_catches_up()
     {
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
@@ -178,7 +178,7 @@ public sealed class DigestComparisonTests
 
     /// <summary>When the node returns, neither node remembers the index of the mismatch, and under load every comparison uses a new index.</summary>
     [Fact]
-    public void Who_was_found_to_differ_and_was_not_told_stops_when_it_is_back_also_under_load()
+    public void A_diverged_node_that_missed_its_notice_stops_when_it_returns_even_under_load()
     {
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
@@ -205,7 +205,7 @@ public sealed class DigestComparisonTests
 
     /// <summary>A late copy of a report describes an incarnation that has ended.</summary>
     [Fact]
-    public void What_agrees_later_has_agreed_before()
+    public void Agreement_at_a_later_index_overrides_an_earlier_mismatch()
     {
         var standing = new PeerDigestStatus(new NodeId(2));
         standing.OnReport(10, 1, isSame: false);

@@ -15,7 +15,7 @@ public sealed class DigestMessagesTests
     private readonly AddressedCluster _cluster = new(3);
 
     [Fact]
-    public void Reports_of_an_earlier_term_neither_confirm_a_leader_nor_put_it_in_doubt_nor_stop_it()
+    public void Reports_of_an_earlier_term_neither_confirm_a_leader_nor_cause_a_mismatch_nor_stop_it()
     {
         Assert.Equal(OrderStatus.Done, _cluster.Order(at: 2, MemberOrder.Transfer(new NodeId(2))).Answer.Status);
         _cluster.Run(seconds: 2);
@@ -36,7 +36,7 @@ public sealed class DigestMessagesTests
     }
 
     [Fact]
-    public void A_peer_that_is_found_to_differ_from_a_majority_is_told_at_once_and_not_after_every_report()
+    public void A_peer_that_differs_from_a_majority_is_notified_immediately_and_not_after_every_report()
     {
         Node leader = _cluster[1].Node;
         _cluster[3].IsCutOff = true;
@@ -52,7 +52,7 @@ public sealed class DigestMessagesTests
     }
 
     [Fact]
-    public void A_follower_that_is_said_to_differ_asks_the_other_voters_and_neither_the_leader_nor_a_learner()
+    public void A_follower_that_is_reported_to_differ_asks_the_other_voters_and_neither_the_leader_nor_a_learner()
     {
         _cluster.StartLearner(4);
         _cluster.Run(seconds: 5);

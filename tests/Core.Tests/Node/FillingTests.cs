@@ -14,7 +14,7 @@ public sealed class FillingTests
     private static readonly NodeId Other = new(3);
 
     [Fact]
-    public void An_answer_closes_the_gap()
+    public void A_repair_response_closes_the_gap()
     {
         var world = new LoneNode();
         Node node = Damaged(world);
@@ -25,7 +25,7 @@ public sealed class FillingTests
 
     /// <summary>The leader's entries now take precedence, because other nodes may already rely on this node holding them.</summary>
     [Fact]
-    public void An_answer_that_comes_when_a_leader_has_begun_to_give_the_rest_changes_nothing()
+    public void A_repair_response_changes_nothing_once_a_leader_has_begun_to_send_the_rest()
     {
         var world = new LoneNode();
         Node node = Damaged(world);
@@ -45,7 +45,7 @@ public sealed class FillingTests
     /// Entry 3:2 had replaced 2:2 and is lost, so the log ends with 2:2 again. A later leader has 2:2 too, and counts on it when this node has matched it.
     /// </summary>
     [Fact]
-    public void An_answer_does_not_replace_what_the_leader_has_matched()
+    public void A_repair_response_does_not_replace_entries_that_the_leader_has_matched()
     {
         var world = new LoneNode();
         Node node = world.Start(3, start =>

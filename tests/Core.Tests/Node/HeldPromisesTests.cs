@@ -18,7 +18,7 @@ public sealed class HeldPromisesTests
     public HeldPromisesTests() => _follower = _world.Start(voters: 3);
 
     [Fact]
-    public void However_often_a_leader_asks_one_answer_waits_for_a_write()
+    public void Only_one_response_waits_for_a_write_however_often_the_leader_asks()
     {
         Append(previous: 0, entries: 1, round: 1);
         for (long round = 2; round <= 1000; round++) Append(previous: 1, entries: 0, round);

@@ -12,7 +12,7 @@ public sealed class NodeWaitsTests
     private static readonly NodeId Leader = new(2);
 
     [Fact]
-    public void A_confirmed_read_whose_entries_never_come_is_answered_in_time()
+    public void A_confirmed_read_whose_entries_never_arrive_fails_at_its_timeout()
     {
         var world = new LoneNode();
         Node follower = world.Start(voters: 3);
@@ -61,7 +61,7 @@ public sealed class NodeWaitsTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_is_full_refuses_commands_and_takes_them_again_when_there_is_room()
+    public void A_leader_whose_disk_is_full_rejects_commands_and_accepts_them_again_when_there_is_free_space()
     {
         var world = new LoneNode();
         Node leader = world.Start(voters: 1);

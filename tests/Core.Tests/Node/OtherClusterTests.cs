@@ -21,7 +21,7 @@ public sealed class OtherClusterTests
     private ulong _tokens;
 
     [Fact]
-    public void It_serves_until_both_others_are_one_cluster_and_again_when_one_has_been_emptied()
+    public void A_lone_node_serves_until_both_others_form_one_cluster_and_again_when_one_has_been_emptied()
     {
         Node node = StartAlone(listed: 3);
         Assert.True(Serves(node));
@@ -45,7 +45,7 @@ public sealed class OtherClusterTests
 
     /// <summary>The last intact copy of a two-node cluster records that it is alone while the other node is being replaced.</summary>
     [Fact]
-    public void Of_two_listed_nodes_it_goes_on_whatever_the_other_one_says()
+    public void A_lone_node_with_two_listed_nodes_keeps_serving_whatever_the_other_reports()
     {
         Node node = StartAlone(listed: 2);
         Greet(node, 2, Other);
@@ -54,7 +54,7 @@ public sealed class OtherClusterTests
     }
 
     [Fact]
-    public void Frames_say_as_much_as_greetings()
+    public void Frames_reveal_another_cluster_as_handshakes_do()
     {
         Node node = StartAlone(listed: 3);
         byte[] frame = LoneNode.Frame(buffer => MessageEncoder.Write(buffer, new Heartbeat(9, 0, 1)));

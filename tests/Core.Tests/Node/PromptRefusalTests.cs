@@ -13,7 +13,7 @@ public sealed class PromptRefusalTests
     private readonly AddressedCluster _cluster = new(3);
 
     [Fact]
-    public void A_witness_refuses_an_operation_at_once()
+    public void A_witness_rejects_an_operation_immediately()
     {
         AddressedCluster.Host witness = _cluster.StartLearner(4, MemberAttributes.Witness);
         _cluster.Run(seconds: 5);
@@ -22,7 +22,7 @@ public sealed class PromptRefusalTests
     }
 
     [Fact]
-    public void A_node_in_doubt_refuses_an_operation_at_once()
+    public void A_node_with_an_unresolved_digest_mismatch_rejects_an_operation_immediately()
     {
         _cluster[1].Node.SubmitCommand(1, EntryKind.RegisterSession, default, _cluster.Now);
         _cluster.Run(seconds: 0.02);
@@ -35,7 +35,7 @@ public sealed class PromptRefusalTests
     [Theory]
     [InlineData(1u)]
     [InlineData(2u)]
-    public void A_leader_without_links_to_a_quorum_and_a_follower_without_one_to_the_leader_refuse_a_command_at_once(uint id)
+    public void A_leader_without_links_to_a_quorum_and_a_follower_without_one_to_the_leader_reject_a_command_immediately(uint id)
     {
         AddressedCluster.Host host = _cluster[id];
         host.IsCutOff = true;

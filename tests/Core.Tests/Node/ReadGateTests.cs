@@ -132,7 +132,7 @@ public sealed class ReadGateTests
     }
 
     [Fact]
-    public void A_gate_that_is_closed_gives_no_promise()
+    public void A_closed_gate_admits_eventual_reads_but_no_lease_reads()
     {
         Leader.Node.Gate.Close();
         Assert.All(_boxes, box => Assert.False(box.Admits(ReadConsistency.Lease)));

@@ -29,7 +29,7 @@ public sealed class RestartedReadsTests
     /// The log is from an earlier version or an engine that stores no commit index, so an empty state would replace the one shown before.
     /// </summary>
     [Fact]
-    public void A_node_that_does_not_know_what_is_committed_shows_nothing_until_a_leader_says_it()
+    public void A_node_that_does_not_know_the_commit_index_shows_nothing_until_a_leader_sends_it()
     {
         var world = new LoneNode();
         Node node = world.Start(voters: 3, start => WithLog(start, entries: 9));
@@ -68,7 +68,7 @@ public sealed class RestartedReadsTests
 
     /// <summary>The leader has led all along, so its old entries are of the present term as well.</summary>
     [Fact]
-    public void A_damaged_node_shows_nothing_before_it_is_as_far_as_the_leader()
+    public void A_node_with_a_corrupt_log_shows_nothing_until_it_has_caught_up_with_the_leader()
     {
         var world = new LoneNode();
         Node node = world.Start(voters: 3, start => WithLog(start, entries: 10) with { Recovery = RecoveryReason.Damaged });
@@ -84,7 +84,7 @@ public sealed class RestartedReadsTests
     /// The previous leader's commits may have been given up since. The current leader's commit index counts even in a rejected append.
     /// </summary>
     [Fact]
-    public void What_a_node_waits_for_is_what_the_leader_of_this_term_has_committed()
+    public void A_node_waits_for_the_commit_index_of_the_current_terms_leader()
     {
         var world = new LoneNode();
         Node node = world.Start(voters: 3, start => WithLog(start, entries: 10) with { Recovery = RecoveryReason.Damaged });
@@ -100,7 +100,7 @@ public sealed class RestartedReadsTests
     [Theory]
     [InlineData(RecoveryReason.None, ReadStatus.Ready)]
     [InlineData(RecoveryReason.Damaged, ReadStatus.NoLeader)]
-    public void An_empty_log_that_is_not_damaged_knows_everything(RecoveryReason recovery, ReadStatus expected)
+    public void A_node_with_an_empty_log_serves_eventual_reads_unless_the_log_is_corrupt(RecoveryReason recovery, ReadStatus expected)
     {
         var world = new LoneNode();
         Node node = world.Start(voters: 3, start => start with { Recovery = recovery });

@@ -17,7 +17,7 @@ public sealed class SaidOfDirectoryTests
     private static readonly HistoryId Formed = new(4, 5, 6);
 
     [Fact]
-    public void What_a_node_answers_to_the_entry_that_forms_its_history_is_sent_as_of_that_history()
+    public void The_response_to_the_entry_that_forms_a_nodes_lineage_is_stamped_with_that_lineage()
     {
         uint protects = (uint)new RaftOptions().ElectionTimeoutMin.TotalMilliseconds;
         var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), default, ProtectsMs: protects)

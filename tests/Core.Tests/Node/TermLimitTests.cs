@@ -23,10 +23,10 @@ public sealed class TermLimitTests
     }
 
     [Fact]
-    public void New_directories_believe_each_other_no_leap() => Assert.Equal(0, TermAfter(Century + 1, own: New, sender: New));
+    public void A_new_directory_rejects_a_huge_term_jump_from_another_new_directory() => Assert.Equal(0, TermAfter(Century + 1, own: New, sender: New));
 
     [Fact]
-    public void A_member_believes_no_leap()
+    public void A_member_rejects_a_huge_term_jump()
     {
         Assert.Equal(0, TermAfter(Century + 1, own: Formed, sender: Formed));
         Assert.Equal(Century, TermAfter(Century, own: Formed, sender: Formed));

@@ -40,7 +40,7 @@ public sealed class WaitingTableTests
     }
 
     [Fact]
-    public void An_id_of_an_earlier_life_or_of_another_finds_nothing()
+    public void An_id_from_an_earlier_or_another_incarnation_finds_nothing()
     {
         var table = new WaitingTable<string>(1_000);
         ulong id = table.Add("one", TimeSpan.Zero);

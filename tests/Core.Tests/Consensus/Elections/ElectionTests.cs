@@ -32,7 +32,7 @@ public sealed class ElectionTests
 
     /// <summary>Thesis §4.2.3.</summary>
     [Fact]
-    public void A_leader_is_protected_for_a_while_after_it_was_heard_from()
+    public void A_leader_is_protected_for_a_limited_time_after_its_last_contact()
     {
         Assert.False(_election.HasRecentLeader(At(0)));
         _election.OnLeaderContact(At(10));
@@ -41,7 +41,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_node_is_needed_until_a_leader_is_heard_from()
+    public void A_node_that_sees_a_candidate_with_a_shorter_log_is_needed_until_a_leader_makes_contact()
     {
         _election.OnShorterCandidate();
         Assert.True(_election.IsNeeded);
@@ -50,7 +50,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void One_voter_that_has_accepted_a_loss_says_so_for_all()
+    public void A_loss_that_one_voter_has_accepted_applies_to_the_entire_campaign()
     {
         _election.Begin(givenUpTerm: 3);
         _election.Count(new NodeId(1), NodeIdentity.None, Five, givenUpTerm: 5);
@@ -63,7 +63,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_follower_with_votes_is_noticed()
+    public void A_follower_with_votes_violates_an_invariant()
     {
         Count(1);
         _election.CheckInvariants(Role.Candidate, At(0));
@@ -73,7 +73,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_leader_that_follows_another_one_is_noticed()
+    public void A_leader_that_follows_another_leader_violates_an_invariant()
     {
         _election.OnLeaderContact(At(0));
         Assert.Throws<InvariantViolationException>(() => _election.CheckInvariants(Role.Leader, At(0)));

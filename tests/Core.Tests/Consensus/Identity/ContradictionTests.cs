@@ -31,7 +31,7 @@ public sealed class ContradictionTests
     }
 
     [Fact]
-    public void An_abandoned_node_answers_whatever_its_leader_sends_by_saying_so()
+    public void An_abandoned_node_responds_to_every_message_from_its_leader_with_an_abandoned_notice()
     {
         ScriptedRaft n1 = Follower();
         n1.Append(3, new LogPosition(2, 2), 0);
@@ -52,7 +52,7 @@ public sealed class ContradictionTests
     [InlineData(3, 3, 3, 1, 1, false)]
     [InlineData(3, 2, 2, 1, 1, false)]
     [InlineData(1, 2, 1, 1, 1, false)]
-    public void The_present_leader_abandons_a_node_if_its_log_differs_or_ends_before_a_committed_entry_of_an_earlier_term(
+    public void The_current_leader_abandons_a_node_if_its_log_differs_or_ends_before_a_committed_entry_of_an_earlier_term(
         long term, uint from, long saidIn, long lastTerm, long lastIndex, bool isAbandoned)
     {
         ScriptedRaft n1 = Follower().Follow(term);
@@ -61,7 +61,7 @@ public sealed class ContradictionTests
     }
 
     [Fact]
-    public void A_leader_that_contradicts_what_it_has_agreed_to_is_not_believed()
+    public void A_notice_from_a_leader_that_contradicts_its_own_earlier_append_is_rejected()
     {
         ScriptedRaft n1 = Follower();
         n1.Append(3, Committed, 0);
@@ -85,7 +85,7 @@ public sealed class ContradictionTests
     }
 
     [Fact]
-    public void A_loss_from_before_the_term_of_a_nodes_snapshot_does_not_concern_it()
+    public void A_loss_from_before_the_term_of_a_nodes_snapshot_does_not_abandon_the_node()
     {
         var n1 = new ScriptedRaft("1 2 3", snapshot: new LogPosition(2, 5));
         n1.Stamps[2] = AfterLoss(branch: 8, new LogPosition(1, 1));
@@ -108,7 +108,7 @@ public sealed class ContradictionTests
     [Theory]
     [InlineData(1, 1)]
     [InlineData(9, 2)]
-    public void A_leader_answers_a_claim_that_it_cannot_confirm_with_its_own_entry_or_the_end_of_its_log(long claimedIndex, long ownIndex)
+    public void A_leader_responds_to_a_claim_that_it_cannot_confirm_with_its_own_entry_or_the_end_of_its_log(long claimedIndex, long ownIndex)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();
@@ -122,7 +122,7 @@ public sealed class ContradictionTests
     [InlineData(2, 2, new long[0])]
     [InlineData(1, 1, new long[] { 2 })]
     [InlineData(0, 0, new long[] { 1, 2 })]
-    public void A_leader_that_changes_an_entry_which_it_has_given_is_refused(long previousTerm, long previousIndex, long[] terms)
+    public void An_append_that_changes_an_entry_which_the_same_leader_sent_is_rejected(long previousTerm, long previousIndex, long[] terms)
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), Noop(1, 2));
@@ -133,7 +133,7 @@ public sealed class ContradictionTests
     }
 
     [Fact]
-    public void Members_that_cannot_be_read_are_refused_with_all_entries_of_their_append()
+    public void An_unreadable_membership_entry_is_rejected_with_all_entries_of_its_append()
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), Naming(1, 2, "1 2"), Noop(1, 3) with { Kind = EntryKind.Membership });
@@ -142,7 +142,7 @@ public sealed class ContradictionTests
     }
 
     [Fact]
-    public void A_leader_refuses_answers_to_a_round_or_an_entry_that_it_has_not_made()
+    public void A_leader_rejects_responses_for_a_round_or_an_entry_that_it_has_not_created()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         long round = n1.Raft.Round;

@@ -41,7 +41,7 @@ public sealed class EmptiedFounderTests
     }
 
     [Fact]
-    public void A_recovered_node_forms_its_cluster_and_leads_it_whatever_old_members_say()
+    public void A_recovered_node_forms_and_leads_its_cluster_despite_handshakes_from_former_members()
     {
         RaftNode node = Start("new 1", bootstrap: false, history: new HistoryId(5, 0, 0));
         node.OnGreeting(N2, OfFormerCluster, TimeSpan.Zero);
@@ -55,7 +55,7 @@ public sealed class EmptiedFounderTests
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
-    public void An_empty_only_voter_forms_a_cluster_unless_it_is_forbidden_to_or_a_member_has_greeted_it(bool bootstrap, bool isGreeted, bool forms)
+    public void An_empty_sole_voter_forms_a_cluster_unless_bootstrap_is_off_or_a_member_has_sent_a_handshake(bool bootstrap, bool isGreeted, bool forms)
     {
         RaftNode node = Start("new 1", bootstrap);
         if (isGreeted) node.OnGreeting(N2, OfFormerCluster, TimeSpan.Zero);
@@ -69,7 +69,7 @@ public sealed class EmptiedFounderTests
     [InlineData("new 1 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 5, true)]
-    public void Without_bootstrap_an_empty_voter_elects_no_first_leader_but_a_witness_a_restored_one(string members, bool bootstrap, ulong backup, bool votes)
+    public void Without_bootstrap_an_empty_voter_votes_for_no_first_leader_but_a_witness_votes_for_a_restored_node(string members, bool bootstrap, ulong backup, bool votes)
     {
         RaftNode node = Start(members, bootstrap);
         node.OnGreeting(N2, StampOf(2) with { History = new HistoryId(backup, 0, 0) }, TimeSpan.Zero);

@@ -18,11 +18,11 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", "1a 2 3", "n1:1")]
     [InlineData("1x 2 3", "1a 2 3", null)]
     [InlineData("1a 2 3", "1 2 3", "n1:1")]
-    public void A_node_gives_the_logs_address_as_its_own_only_on_the_directory_that_the_log_knows(string members, string listed, string? address) =>
+    public void A_node_announces_its_logged_address_only_if_it_runs_on_the_directory_that_the_log_records(string members, string listed, string? address) =>
         Assert.Equal(StampOf(1) with { Address = address, TakesEndorsements = true, AppliesBatches = true }, new ScriptedRaft(members, listed).Raft.Stamp);
 
     [Fact]
-    public void What_a_node_says_of_its_directory_follows_the_members()
+    public void The_lineage_in_a_nodes_stamp_follows_the_membership()
     {
         var n1 = new ScriptedRaft("new 1 2 3");
         Assert.Equal(HistoryId.None, n1.Raft.Stamp.History);
@@ -58,7 +58,7 @@ public sealed class OwnDirectoryTests
     [InlineData("2 3", 1, DirectoryStanding.Member)]
     [InlineData("1x 2 3", 0, DirectoryStanding.Replaced)]
     [InlineData("1? 2 3", 1, DirectoryStanding.Member)]
-    public void The_log_says_that_a_node_is_replaced_at_once_and_that_it_is_removed_when_that_is_committed(
+    public void A_replacement_in_the_log_takes_effect_immediately_and_a_removal_when_it_is_committed(
         string members, long commitIndex, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft("1 2 3");
@@ -70,7 +70,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void A_node_without_a_directory_is_any_member_and_heeds_no_notice()
+    public void A_node_without_a_directory_ignores_identity_notices_and_stays_a_member()
     {
         var n1 = new ScriptedRaft("1 2 3", directory: default(DirectoryStamp));
         n1.Receive(2, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 9)));
@@ -103,7 +103,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void Nodes_that_are_restored_and_not_formed_are_no_other_cluster()
+    public void Restored_nodes_that_have_not_formed_a_cluster_do_not_count_as_another_cluster()
     {
         var cluster = new OtherCluster(Parse("1 2 3"));
         cluster.OnHeard(N2, new HistoryId(5, 0, 0), Formed);
@@ -111,7 +111,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void The_latest_word_of_a_node_says_which_cluster_it_belongs_to()
+    public void The_latest_report_of_a_node_determines_which_cluster_it_belongs_to()
     {
         var cluster = new OtherCluster(Parse("1 2 3"));
         cluster.OnHeard(N2, Foreign, Formed);
@@ -125,7 +125,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", 0, 2, DirectoryStanding.Removed)]
     [InlineData("1 2 3", 999, 1, DirectoryStanding.Member)]
     [InlineData("2 3", 0, 1, DirectoryStanding.Removed)]
-    public void A_notice_excludes_a_node_if_it_is_newer_than_its_log_or_that_does_not_name_it(string members, ulong known, long at, DirectoryStanding standing)
+    public void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(string members, ulong known, long at, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);
         n1.Raft.OnIdentityNotice(N2, new IdentityNotice(1, new NodeIdentity(known), default, new LogPosition(1, at)), n1.Now);
@@ -135,7 +135,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void An_old_notice_does_not_take_the_place_of_a_newer_one()
+    public void An_old_notice_does_not_replace_a_newer_one()
     {
         var n1 = new ScriptedRaft("1 2 3", log: [Noop(1, 1)]);
         n1.Receive(2, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 2)));
@@ -146,7 +146,7 @@ public sealed class OwnDirectoryTests
     [Theory]
     [InlineData(2, false)]
     [InlineData(3, true)]
-    public void A_leader_believes_that_it_is_replaced_only_as_of_a_later_term(long term, bool isReplaced)
+    public void A_leader_accepts_a_notice_that_it_is_replaced_only_from_a_later_term(long term, bool isReplaced)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Receive(2, new IdentityNotice(term, OtherDirectory, default, new LogPosition(term, 9)));
@@ -166,7 +166,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void A_node_that_hears_of_a_later_life_steps_down_at_once_and_writes_that_down_on_the_word_of_a_second_node()
+    public void A_leader_that_learns_of_a_later_incarnation_steps_down_immediately_and_persists_that_once_a_second_node_confirms()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Receive(2, new IdentityNotice(2, DirectoryOf(1), Life(2), new LogPosition(2, 1)));
@@ -181,7 +181,7 @@ public sealed class OwnDirectoryTests
     }
 
     [Fact]
-    public void A_follower_that_hears_of_a_later_life_keeps_its_leader()
+    public void A_follower_that_learns_of_a_later_incarnation_keeps_its_leader()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Follow(term: 2);
         n1.Receive(3, new IdentityNotice(2, DirectoryOf(1), Life(3), default));
@@ -194,7 +194,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", 0, false)]
     [InlineData("new 1 2 3", 0, true)]
     [InlineData("new 1 2 3", 999, false)]
-    public void A_node_votes_if_its_directory_is_asked_or_neither_side_knows_one(string members, ulong asked, bool isGranted)
+    public void A_node_grants_a_pre_vote_if_the_request_names_its_directory_or_neither_side_knows_one(string members, ulong asked, bool isGranted)
     {
         var n1 = new ScriptedRaft(members);
         n1.Receive(2, new PreVoteRequest(2, default, DirectoryOf(2), new NodeIdentity(asked)));
@@ -209,12 +209,12 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", "2 3", 0, true)]
     [InlineData("1 2 3", "2 3", 1, false)]
     [InlineData("new 1 2 3", "2 3", 0, false)]
-    public void A_node_campaigns_if_its_directory_is_a_voter_by_the_committed_members_or_later_ones(
+    public void A_node_campaigns_if_its_directory_is_a_voter_in_the_committed_membership_or_a_later_one(
         string before, string after, long committed, bool campaigns) =>
         Assert.Equal(campaigns, new ScriptedRaft(before, log: [Naming(1, 1, after)], committed: committed).Campaigns());
 
     [Fact]
-    public void The_first_entry_of_a_cluster_names_every_voters_directory_and_life_and_a_history_of_the_same_backup()
+    public void The_first_entry_of_a_cluster_records_every_voters_directory_and_incarnation_and_a_lineage_of_the_same_backup()
     {
         ScriptedRaft n1 = new ScriptedRaft("new 1 2 3", directory: StampOf(1) with { History = new HistoryId(5, 0, 0) }).Elect();
         Assert.Equal(Parse("1 2 3").Members.ToArray(), n1.Raft.Membership.Members.ToArray());
@@ -226,7 +226,7 @@ public sealed class OwnDirectoryTests
     [InlineData("new 1 2 3", 10_000, true)]
     [InlineData("new 1", 10_000, false)]
     [InlineData("1 2 3", 10_000, false)]
-    public void A_cluster_that_still_forms_after_five_election_timeouts_is_reported_once(string members, int sinceStartMs, bool isTold)
+    public void A_cluster_that_is_still_forming_after_five_election_timeouts_is_reported_once(string members, int sinceStartMs, bool isTold)
     {
         var n1 = new ScriptedRaft(members);
         n1.Tick(Ms(sinceStartMs) - ScriptedRaft.Options.ElectionTimeoutMin);
@@ -242,7 +242,7 @@ public sealed class OwnDirectoryTests
     [InlineData(nameof(RaftNode.TransferLeadership))]
     [InlineData(nameof(RaftNode.ChangeMembership))]
     [InlineData(nameof(RaftNode.RaiseFeatureLevel))]
-    public void An_input_about_the_members_stops_the_node_if_the_clock_has_gone_back(string input)
+    public void A_membership_input_stops_the_node_if_the_clock_has_gone_backward(string input)
     {
         var n1 = new ScriptedRaft("1 2 3");
         TimeSpan before = n1.Now - Ms(1);

@@ -22,7 +22,7 @@ public sealed class PeerDirectoryTests
     [InlineData(false, MessageKind.VoteResponse, false)]
     [InlineData(false, MessageKind.RecoveryNotice, true)]
     [InlineData(false, MessageKind.Heartbeat, true)]
-    public void Of_another_directory_answers_are_refused_and_at_a_leader_notices_of_a_recovery(bool leads, MessageKind kind, bool isAdmitted)
+    public void Responses_from_another_directory_are_rejected_and_a_leader_also_rejects_its_recovery_notices(bool leads, MessageKind kind, bool isAdmitted)
     {
         var n1 = new ScriptedRaft("1 2 3");
         if (leads) n1.Lead();
@@ -33,7 +33,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_leader_stops_counting_a_member_on_another_directory_tells_people_once_and_the_member_each_time()
+    public void A_leader_stops_counting_a_member_on_another_directory_reports_it_once_and_notifies_the_member_each_time()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Beat();
@@ -49,7 +49,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_member_counts_again_when_its_own_directory_answers_a_later_round()
+    public void A_member_counts_again_when_its_own_directory_responds_to_a_later_round()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Beat();
@@ -61,7 +61,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Of_a_member_without_a_known_directory_the_first_that_answers_a_round_of_now_is_taken()
+    public void A_member_without_a_known_directory_gets_the_first_one_that_responds_to_a_current_round()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
         PeerProgress peer = n1.Raft.ProgressOf(N4)!;
@@ -78,7 +78,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_late_answer_of_the_member_changes_nothing_of_what_is_known_of_it()
+    public void A_late_response_from_a_member_does_not_change_its_progress()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
         n1.Beat();
@@ -92,7 +92,7 @@ public sealed class PeerDirectoryTests
     [InlineData("leads", true)]
     [InlineData("follows", false)]
     [InlineData("waits", true)]
-    public void A_follower_leaves_it_to_its_leader_to_believe_a_next_life_that_answers_nowhere(string role, bool isAdmitted)
+    public void A_follower_leaves_it_to_its_leader_to_accept_a_new_incarnation_that_responds_at_no_address(string role, bool isAdmitted)
     {
         var n1 = new ScriptedRaft("1 2 3");
         if (role == "leads") n1.Lead();
@@ -104,7 +104,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_leader_looks_anew_for_what_a_peer_holds_in_its_next_life_and_not_on_first_contact()
+    public void A_leader_probes_the_log_of_a_peer_again_for_a_new_incarnation_but_not_on_first_contact()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Elect();
         PeerProgress peer = n1.Raft.ProgressOf(N4)!;
@@ -120,7 +120,7 @@ public sealed class PeerDirectoryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_leader_forgets_what_a_peer_has_acknowledged_once_for_a_fork_or_a_next_life_that_is_not_believed(bool isFork)
+    public void A_leader_resets_the_progress_of_a_peer_once_for_a_fork_or_an_unaccepted_new_incarnation(bool isFork)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         PeerProgress peer = n1.Raft.ProgressOf(N2)!;
@@ -136,7 +136,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_late_frame_of_an_earlier_life_is_answered_with_the_life_that_was_heard_and_undoes_nothing()
+    public void A_late_frame_from_an_earlier_incarnation_gets_a_notice_of_the_latest_one_and_undoes_nothing()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Elect();
         n1.Stamps[2] = StampOf(2, life: 3);
@@ -147,7 +147,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_life_before_the_logged_one_is_told_that_one_unless_it_sends_a_notice_itself()
+    public void An_incarnation_before_the_logged_one_is_notified_of_that_one_unless_it_sends_a_notice_itself()
     {
         var n1 = new ScriptedRaft("1 2 3");
         Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.IdentityNotice));
@@ -157,7 +157,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_node_of_another_history_is_refused_without_a_word()
+    public void A_node_of_another_lineage_is_rejected_without_a_notice()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         Assert.False(n1.Admits(2, Wiped with { History = new HistoryId(0, 8, 8) }, MessageKind.HeartbeatResponse));
@@ -166,7 +166,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_peer_that_goes_on_speaking_from_an_older_image_is_reported_after_an_election_timeout()
+    public void A_peer_that_keeps_sending_from_a_stale_copy_is_reported_after_an_election_timeout()
     {
         var n1 = new ScriptedRaft("1 2 3");
         PeerProgress peer = n1.Raft.ProgressOf(N2)!;
@@ -184,7 +184,7 @@ public sealed class PeerDirectoryTests
     [Theory]
     [InlineData(RecoveryReason.Superseded, DirectoryStanding.OlderImage)]
     [InlineData(RecoveryReason.Damaged, DirectoryStanding.Member)]
-    public void A_peer_is_an_older_image_if_it_says_so_itself(RecoveryReason reason, DirectoryStanding standing)
+    public void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStanding standing)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.HearOfRecovery(2, reason);
@@ -192,7 +192,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_peer_stands_as_abandoned_only_if_it_has_said_so_after_the_instant()
+    public void A_peer_counts_as_abandoned_only_if_it_reported_that_after_the_given_time()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Receive(2, new RecoveryNotice(2, RecoveryStep.Abandoned, 0, default, default, true, false, DirectoryOf(2)));
@@ -207,7 +207,7 @@ public sealed class PeerDirectoryTests
     [InlineData("1 3", 102, 0)]
     [InlineData("1 3", 0, null)]
     [InlineData("new 1 3", 102, null)]
-    public void A_directory_is_told_that_it_is_no_member_only_if_the_committed_members_say_so(string members, ulong directory, int? known)
+    public void A_directory_is_notified_that_it_is_not_a_member_only_if_the_committed_membership_excludes_it(string members, ulong directory, int? known)
     {
         var n1 = new ScriptedRaft(members, log: [Naming(1, 1, "1 3 4")]);
         n1.Raft.NotifyIfNotMember(N2, new NodeIdentity(directory));

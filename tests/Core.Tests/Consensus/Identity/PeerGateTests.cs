@@ -12,7 +12,7 @@ public sealed class PeerGateTests
     private readonly PeerGate _gate = new(silence: Ms(1000));
 
     [Fact]
-    public void Nothing_is_judged_where_one_side_has_no_directory()
+    public void Nothing_is_checked_if_one_side_has_no_directory()
     {
         DirectoryStamp foreign = StampOf(2) with { History = new HistoryId(0, 8, 8) };
         Assert.Equal(SenderVerdict.OtherHistory, Judge(foreign));
@@ -22,7 +22,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_life_before_the_logged_or_the_heard_one_is_refused()
+    public void An_incarnation_before_the_logged_or_the_last_seen_one_is_rejected()
     {
         Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 1)));
         Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 4)));
@@ -39,7 +39,7 @@ public sealed class PeerGateTests
     [InlineData(true, 1000, 2, false, false)]
     [InlineData(false, 0, 0, true, true)]
     [InlineData(false, 0, 2, false, false)]
-    public void A_next_life_is_believed_if_it_answers_at_the_address_or_nothing_does_and_the_one_before_is_silent(
+    public void A_new_incarnation_is_accepted_if_it_responds_at_the_address_or_nothing_does_and_the_previous_one_is_silent(
         bool wasHeard, int silentMs, uint answering, bool hasLeader, bool isBelieved)
     {
         if (wasHeard) Judge(StampOf(2), at: 5000);
@@ -49,7 +49,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_life_that_is_logged_or_was_believed_stays_believed_whatever_answers_at_the_address()
+    public void A_logged_or_accepted_incarnation_stays_accepted_whatever_responds_at_the_address()
     {
         Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2), answering: 9));
         Judge(StampOf(2, life: 3), answering: 3);
@@ -62,7 +62,7 @@ public sealed class PeerGateTests
     [InlineData("2?", true, false)]
     [InlineData("2x", false, false)]
     [InlineData("2x", true, true)]
-    public void Only_an_answer_is_refused_for_coming_from_another_directory_than_the_known_one(string member, bool isAnswer, bool isRefused)
+    public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isAnswer, bool isRefused)
     {
         SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isAnswer, default, false, default);
         Assert.Equal(isRefused ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
@@ -70,7 +70,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void Only_what_a_peer_says_anew_counts_as_a_change()
+    public void Only_a_stamp_that_differs_from_the_previous_one_counts_as_a_change()
     {
         Judge(StampOf(2));
         Judge(StampOf(2));
@@ -82,7 +82,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_next_life_is_news_once_and_again_after_the_life_before_has_spoken()
+    public void A_new_incarnation_is_recorded_once_and_again_after_the_previous_one_has_sent_a_frame()
     {
         Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
         Assert.False(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
@@ -92,7 +92,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_fork_is_a_life_of_the_heard_directory_that_is_not_in_its_past_and_was_not_refused_last()
+    public void A_new_fork_is_an_incarnation_of_the_seen_directory_that_is_not_in_its_past_and_was_not_the_last_one_rejected()
     {
         Assert.False(_gate.IsNewFork(N2, Fork));
         Judge(StampOf(2));
@@ -106,7 +106,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void Refusals_of_one_life_are_told_once_when_they_have_lasted_and_another_life_begins_anew()
+    public void Lasting_rejections_of_one_incarnation_are_reported_once_and_another_incarnation_restarts_the_timer()
     {
         Assert.False(IsRefusedForLong(Fork, at: 5000));
         Assert.False(IsRefusedForLong(Fork, at: 6999));
@@ -117,7 +117,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_peer_is_an_older_image_if_its_refusals_have_lasted_and_went_on_after_the_instant()
+    public void A_peer_is_a_stale_copy_if_its_rejections_have_lasted_and_continued_after_the_given_time()
     {
         Assert.False(_gate.IsStaleCopy(N2, Ms(0)));
         IsRefusedForLong(Fork, at: 5000);
@@ -129,7 +129,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_peer_is_silent_from_the_first_question_until_it_speaks()
+    public void A_peer_is_silent_from_the_first_request_until_it_sends_a_frame()
     {
         Assert.False(_gate.IsSilent(N2, Ms(9000)));
         _gate.OnAsked(N2, Ms(100));

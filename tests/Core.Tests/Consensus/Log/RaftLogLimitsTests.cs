@@ -16,7 +16,7 @@ public sealed class RaftLogLimitsTests
     [InlineData(1, 9, 67, 1)]
     [InlineData(1, 9, 1, 1)]
     [InlineData(4, 9, 999, 0)]
-    public void As_many_entries_fit_as_both_limits_allow_and_one_however_large(long from, int entriesMax, long bytesMax, int count) =>
+    public void As_many_entries_fit_as_both_limits_allow_and_at_least_one_however_large(long from, int entriesMax, long bytesMax, int count) =>
         Assert.Equal((count, count * 34L), (LogOf(1, 1, 2).CountFitting(from, entriesMax, bytesMax, out long bytes), bytes));
 
     [Theory]
@@ -43,7 +43,7 @@ public sealed class RaftLogLimitsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_payload_of_an_entry_that_is_dropped_or_cut_is_let_go(bool isDropped)
+    public void The_payload_of_a_dropped_or_truncated_entry_is_released(bool isDropped)
     {
         var log = new RaftLog();
         WeakReference payload = AppendPayload(log);

@@ -25,7 +25,7 @@ public sealed class StoredStateTests
     [InlineData(4, new long[] { 1, 1 }, 3, true)]
     [InlineData(5, new long[] { 2 }, 3, true)]
     [InlineData(2, new long[] { 1, 1, 1 }, 3, true)]
-    public void Of_a_damaged_log_only_what_joins_the_snapshot_is_kept(long first, long[] terms, long last, bool isDiscarded)
+    public void A_corrupt_log_keeps_only_the_entries_that_connect_to_the_snapshot(long first, long[] terms, long last, bool isDiscarded)
     {
         var assembly = new LogAssembly(At(2, 3), isIncomplete: true);
         foreach (Entry entry in Entries(first, terms)) assembly.Add(entry);
@@ -33,11 +33,11 @@ public sealed class StoredStateTests
     }
 
     [Fact]
-    public void Entries_of_an_older_term_than_the_snapshot_before_them_are_left_out_only_where_damage_explains_them() =>
+    public void An_entry_with_an_older_term_than_the_preceding_snapshot_violates_an_invariant_in_an_intact_log() =>
         Assert.Throws<InvariantViolationException>(() => new LogAssembly(At(2, 3)).Add(Entries(4, 1)[0]));
 
     [Fact]
-    public void The_entry_that_a_snapshot_ends_behind_may_be_the_only_one_of_an_older_term()
+    public void The_entry_before_the_last_one_of_a_snapshot_may_have_an_older_term()
     {
         var assembly = new LogAssembly(At(2, 3), isIncomplete: true);
         foreach (Entry entry in Entries(2, 1, 2, 2)) assembly.Add(entry);

@@ -35,7 +35,7 @@ public sealed class AddressBookTests
     }
 
     [Fact]
-    public void The_logs_address_comes_first_then_a_hint_then_the_peers_word_then_the_file()
+    public void The_logs_address_comes_first_then_a_hint_then_the_announced_address_then_the_file()
     {
         Announce("said:1");
         _book.Keep(N2, "hint:1");
@@ -53,7 +53,7 @@ public sealed class AddressBookTests
     }
 
     [Fact]
-    public void A_guest_is_kept_for_its_time_after_the_last_use_and_no_longer()
+    public void A_non_member_is_kept_for_a_fixed_time_after_its_last_use_and_no_longer()
     {
         _book.Keep(Guest, "hint:1");
         _book.Refresh(GuestTime / 2);
@@ -65,7 +65,7 @@ public sealed class AddressBookTests
     }
 
     [Fact]
-    public void A_new_hint_takes_the_place_of_the_old_one()
+    public void A_new_hint_replaces_the_old_one()
     {
         _book.Keep(Guest, "old:1");
         _book.Keep(Guest, "new:1");
@@ -84,7 +84,7 @@ public sealed class AddressBookTests
     }
 
     [Fact]
-    public void Of_too_many_guests_the_one_that_was_used_longest_ago_goes()
+    public void The_least_recently_used_non_member_is_evicted_when_there_are_too_many()
     {
         for (uint id = 100; id < 132; id++) _book.Keep(new NodeId(id), $"guest:{id}");
         _book.Keep(new NodeId(100));
@@ -93,7 +93,7 @@ public sealed class AddressBookTests
     }
 
     [Fact]
-    public void A_member_that_leaves_can_be_reached_for_a_guests_time()
+    public void A_member_that_leaves_stays_reachable_as_long_as_a_non_member()
     {
         var entry = new Entry(new LogPosition(1, 1), EntryKind.Membership, MembershipFormat.Write(new Membership([Own, Peer])));
         _raft.OnAppendRequest(N2, default(AppendRequest) with { Term = 1, EntryCount = 1 }, [entry], TimeSpan.Zero);

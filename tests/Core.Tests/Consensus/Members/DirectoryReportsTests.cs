@@ -12,7 +12,7 @@ public sealed class DirectoryReportsTests
     private readonly DirectoryReports _reports = new();
 
     [Fact]
-    public void An_exclusion_holds_until_the_log_has_come_as_far_and_says_otherwise()
+    public void An_exclusion_holds_until_the_log_reaches_its_position_and_lists_the_node_as_a_member()
     {
         Assert.False(_reports.IsExcluded(Before, isMember: false));
         _reports.OnExcluded(new IdentityNotice(2, NodeIdentity.None, Incarnation.None, At));
@@ -22,7 +22,7 @@ public sealed class DirectoryReportsTests
     }
 
     [Fact]
-    public void A_leader_that_appends_takes_an_exclusion_back_once()
+    public void An_append_from_a_leader_withdraws_an_exclusion_once()
     {
         _reports.OnExcluded(new IdentityNotice(2, NodeIdentity.None, Incarnation.None, At));
         Assert.True(_reports.Withdraw());
@@ -32,7 +32,7 @@ public sealed class DirectoryReportsTests
 
     /// <summary>A report from a single node never causes a directory to be lost (M2).</summary>
     [Fact]
-    public void An_older_image_is_confirmed_by_a_second_node()
+    public void A_stale_copy_is_confirmed_by_a_second_node()
     {
         Assert.False(_reports.TryConfirm(new NodeId(2)));
         _reports.OnStaleCopy(new NodeId(2));
@@ -42,7 +42,7 @@ public sealed class DirectoryReportsTests
     }
 
     [Fact]
-    public void People_hear_of_a_standing_when_it_changes()
+    public void A_standing_is_reported_only_when_it_changes()
     {
         Assert.False(_reports.TryMarkReported(DirectoryStanding.Member));
         Assert.True(_reports.TryMarkReported(DirectoryStanding.Replaced));

@@ -32,7 +32,7 @@ public sealed class MembershipTests
         });
 
     [Property]
-    public Property What_a_change_leads_to_never_decides_beside_what_was_before() => Prop.ForAll(
+    public Property The_quorums_before_and_after_each_step_of_a_change_overlap() => Prop.ForAll(
         (from before in Memberships.Where(known => !known.IsJoint)
          from changes in Changes
          from one in Subsets
@@ -49,17 +49,17 @@ public sealed class MembershipTests
         });
 
     [Property]
-    public Property What_is_written_is_read_again() => Prop.ForAll(
+    public Property A_configuration_round_trips() => Prop.ForAll(
         Memberships.ToArbitrary(),
         membership => membership.Equals(MembershipFormat.TryRead(MembershipFormat.Write(membership))));
 
     [Property]
-    public bool Any_bytes_are_read_or_refused(byte[] bytes) =>
+    public bool Arbitrary_bytes_either_round_trip_or_are_rejected(byte[] bytes) =>
         MembershipFormat.TryRead(bytes) is not { } read || MembershipFormat.Write(read).SequenceEqual(bytes);
 
     /// <summary>Random bytes fail the version check, whereas these reach every field.</summary>
     [Fact]
-    public void A_configuration_with_one_byte_changed_is_refused_or_is_another_one()
+    public void A_configuration_with_one_byte_changed_is_rejected_or_is_a_different_configuration()
     {
         var membership = new Membership([new(Ids[0], MembershipRole.Voter, Address: "a:1"), new(Ids[1], MembershipRole.Joining)], removed: [Ids[2]]);
         byte[] good = MembershipFormat.Write(membership);
@@ -85,7 +85,7 @@ public sealed class MembershipTests
         MembershipFormat.TryRead(MembershipFormat.Write(new([new Member(Ids[0], MembershipRole.Voter, Address: new string('a', length))]))) is not null);
 
     [Fact]
-    public void Bytes_that_are_no_configuration_are_refused()
+    public void Bytes_that_are_not_a_configuration_are_rejected()
     {
         byte[] good = MembershipFormat.Write(new Membership(Ids[0], Ids[1]));
         for (int length = 0; length < good.Length; length++) Assert.Null(MembershipFormat.TryRead(good.AsSpan(0, length)));
@@ -116,7 +116,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_change_that_makes_no_sense_is_refused_and_changes_nothing()
+    public void An_invalid_change_is_rejected_and_changes_nothing()
     {
         var before = new Membership([new Member(Ids[0], MembershipRole.Voter), new Member(Ids[1], MembershipRole.Learner)]);
         Assert.Equal(MembershipStatus.NotMember, Try(before, (4, MembershipTarget.Voter)));

@@ -17,7 +17,7 @@ public sealed class OtherClusterTests
     [InlineData(5, new uint[] { 2, 3 }, false)]
     [InlineData(5, new uint[] { 2, 3, 5 }, true)]
     [InlineData(3, new uint[] { 2, 4 }, false)]
-    public void It_takes_a_majority_of_the_listed_nodes(uint listed, uint[] others, bool isMajority)
+    public void Another_cluster_needs_a_majority_of_the_listed_nodes(uint listed, uint[] others, bool isMajority)
     {
         OtherCluster cluster = Listing(listed);
         foreach (uint node in others) cluster.OnHeard(new NodeId(node), Other, Own);
@@ -25,7 +25,7 @@ public sealed class OtherClusterTests
     }
 
     [Fact]
-    public void One_node_is_no_majority_however_often_it_speaks_and_whatever_it_says()
+    public void One_node_is_not_a_majority_however_often_and_whatever_it_reports()
     {
         OtherCluster cluster = Listing(3);
         foreach (HistoryId said in (HistoryId[])[Other, Third, Other, Other]) Assert.False(cluster.OnHeard(new NodeId(2), said, Own));
@@ -33,7 +33,7 @@ public sealed class OtherClusterTests
     }
 
     [Fact]
-    public void Two_nodes_of_different_histories_are_no_cluster()
+    public void Two_nodes_of_different_lineages_are_not_a_cluster()
     {
         OtherCluster cluster = Listing(3);
         cluster.OnHeard(new NodeId(2), Other, Own);
@@ -45,7 +45,7 @@ public sealed class OtherClusterTests
 
     [Theory]
     [MemberData(nameof(Harmless))]
-    public void A_node_that_is_empty_restored_or_of_this_history_does_not_count_any_more(HistoryId said)
+    public void A_node_that_is_empty_restored_or_of_this_lineage_no_longer_counts(HistoryId said)
     {
         OtherCluster cluster = Listing(3);
         Assert.False(cluster.OnHeard(new NodeId(2), said, Own));

@@ -13,7 +13,7 @@ public sealed class PeerConnectionsTests
     private readonly PeerConnections<string> _connections = new();
 
     [Fact]
-    public void A_peer_that_dials_again_has_left_its_connection_before()
+    public void A_new_connection_from_a_peer_replaces_its_previous_one()
     {
         Assert.Equal((true, ""), Add("first", new DirectoryStamp(Directory, Fifth, default)));
         Assert.Equal((true, "first"), Add("again", new DirectoryStamp(Directory, Fifth, new HistoryId(0, 1, 1))));
@@ -33,7 +33,7 @@ public sealed class PeerConnectionsTests
     }
 
     [Fact]
-    public void An_older_image_and_another_directory_close_nothing()
+    public void Connections_from_a_stale_copy_or_another_directory_close_nothing()
     {
         Add("member", new DirectoryStamp(Directory, Fifth, default, new PastLives(40, 30)));
         Assert.Equal((false, ""), Add("older", new DirectoryStamp(Directory, new Incarnation(4, 40), default, new PastLives(30))));

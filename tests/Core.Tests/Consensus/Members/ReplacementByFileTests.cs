@@ -34,7 +34,7 @@ public sealed class ReplacementByFileTests
     }
 
     [Fact]
-    public void A_learner_that_only_the_file_knows_is_added_at_the_files_address_before_it_is_heard()
+    public void A_learner_that_only_the_file_lists_is_added_at_the_files_address_before_it_responds()
     {
         var cluster = new AddressedCluster(3, AddressedCluster.Named(4, MembershipRole.Learner));
         ReplacementStep step = cluster[1].Node.Advance(Replacement.Of(N4, cluster[1].Raft), cluster.Now);
@@ -43,7 +43,7 @@ public sealed class ReplacementByFileTests
     }
 
     [Fact]
-    public void A_voter_that_only_the_file_knows_never_was_a_member_and_another_number_is_unknown()
+    public void A_voter_that_only_the_file_lists_was_never_a_member_and_any_other_id_is_unknown()
     {
         var cluster = new AddressedCluster(3, AddressedCluster.Named(4, MembershipRole.Voter));
         Assert.Equal(ReplacementReason.NeverMember, Replace(cluster, N4).Reason);

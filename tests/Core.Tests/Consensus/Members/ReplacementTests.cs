@@ -36,7 +36,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void It_is_not_done_before_the_nodes_own_disk_holds_its_vote()
+    public void A_replacement_is_not_done_until_the_nodes_own_disk_holds_its_promotion()
     {
         Cluster cluster = Formed();
         cluster[3].Wipe();
@@ -55,7 +55,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void The_next_leader_goes_on_from_what_the_log_says()
+    public void The_next_leader_continues_a_replacement_from_the_state_in_the_log()
     {
         foreach (MembershipTarget last in Enum.GetValues<MembershipTarget>())
         {
@@ -78,7 +78,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void A_node_that_has_nothing_to_be_replaced_is_refused_as_soon_as_it_answers()
+    public void Replacing_a_node_that_needs_no_replacement_is_rejected_as_soon_as_it_responds()
     {
         Cluster cluster = Formed();
         var replacement = new Replacement(N3, isListed: true);
@@ -93,7 +93,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void The_leader_itself_an_unknown_number_and_a_follower_that_is_asked_are_refused()
+    public void Replacing_the_leader_or_an_unknown_id_and_a_request_to_a_follower_are_rejected()
     {
         Cluster cluster = Formed();
         Assert.Equal(ReplacementReason.IsLeader, Step(cluster, 1, new Replacement(new NodeId(1), isListed: true)).Reason);
@@ -120,7 +120,7 @@ public sealed class ReplacementTests
     [Theory]
     [InlineData(2u)]
     [InlineData(3u)]
-    public void A_replacement_goes_on_when_a_snapshot_has_taken_the_place_of_the_entry_that_removed_the_member(uint voters)
+    public void A_replacement_continues_after_a_snapshot_has_replaced_the_entry_that_removed_the_member(uint voters)
     {
         var cluster = new Cluster((int)voters, isForming: true);
         cluster.Elect(1);
@@ -137,7 +137,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void A_node_that_was_wiped_again_is_not_taken_for_the_one_that_came_back_before()
+    public void A_node_that_was_wiped_again_is_not_mistaken_for_its_previous_replacement()
     {
         Cluster cluster = Formed();
         cluster[3].Wipe();
@@ -164,7 +164,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void An_older_image_of_the_members_directory_is_refused_until_it_has_been_emptied()
+    public void A_stale_copy_of_the_members_directory_is_rejected_until_it_has_been_emptied()
     {
         Cluster cluster = Formed();
         cluster[3].TakeImage();

@@ -18,7 +18,7 @@ public sealed class RouteChangeTests
     }
 
     [Fact]
-    public void A_member_has_no_route_until_it_gives_an_address()
+    public void A_member_has_no_route_until_it_announces_an_address()
     {
         Assert.Equal([N2], _n1.Routes.Select(route => route.Peer));
         _n1.Admits(3, StampOf(3) with { Address = "said:1" }, MessageKind.Heartbeat);
@@ -37,7 +37,7 @@ public sealed class RouteChangeTests
     }
 
     [Fact]
-    public void Only_the_guests_go_whose_time_is_over()
+    public void Only_non_members_whose_time_has_expired_are_removed()
     {
         _book.Keep(N3, "first:1");
         _book.Refresh(Ms(1));
@@ -47,7 +47,7 @@ public sealed class RouteChangeTests
     }
 
     [Fact]
-    public void A_guest_without_a_hint_is_reached_where_it_says()
+    public void A_non_member_without_a_hint_is_reached_at_the_address_that_it_announces()
     {
         _n1.Admits(4, StampOf(4) with { Address = "said:1" }, MessageKind.Heartbeat);
         _book.Refresh(Ms(0));

@@ -22,7 +22,7 @@ public sealed class StandingTests
     [Theory]
     [InlineData(1u)]
     [InlineData(2u)]
-    public void A_leader_and_a_candidate_that_learn_of_a_later_life_of_their_directory_become_followers(uint id)
+    public void A_leader_and_a_candidate_that_learn_of_a_later_incarnation_of_their_directory_become_followers(uint id)
     {
         var cluster = new Cluster(3, isForming: true);
         cluster.Elect(1);
@@ -44,7 +44,7 @@ public sealed class StandingTests
     }
 
     [Fact]
-    public void The_first_frame_of_a_peer_is_no_restart()
+    public void The_first_frame_from_a_peer_is_not_treated_as_a_restart()
     {
         var cluster = new Cluster(4, isForming: true, learners: 1);
         cluster.Cut(4);
@@ -55,7 +55,7 @@ public sealed class StandingTests
     }
 
     [Fact]
-    public void A_frame_that_names_no_directory_is_read_and_leaves_what_was_heard_of_its_sender()
+    public void A_frame_without_a_directory_is_admitted_and_does_not_change_the_recorded_stamp_of_its_sender()
     {
         var gate = new PeerGate(TimeSpan.FromSeconds(1));
         var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None);
@@ -80,7 +80,7 @@ public sealed class StandingTests
     }
 
     [Fact]
-    public void A_follower_that_two_nodes_of_another_cluster_greet_keeps_its_leader()
+    public void A_follower_keeps_its_leader_after_handshakes_from_two_nodes_of_another_cluster()
     {
         var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), new HistoryId(0, 1, 1));
         var node = new RaftNode(

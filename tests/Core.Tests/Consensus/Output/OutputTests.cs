@@ -13,7 +13,7 @@ namespace DEngine.Core.Tests.Output;
 public sealed class OutputTests
 {
     [Fact]
-    public void Anything_that_is_asked_for_waits_for_a_pass()
+    public void Every_kind_of_requested_effect_makes_the_effects_non_empty()
     {
         Assert.True(new Effects().IsEmpty);
         Action<Effects>[] asks =
@@ -47,7 +47,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void Only_heartbeats_with_a_round_and_their_answers_overtake_other_frames()
+    public void Only_heartbeats_with_a_round_and_their_responses_overtake_other_frames()
     {
         var network = new Frames();
         var sender = new MessageSender(Start().Raft, network);

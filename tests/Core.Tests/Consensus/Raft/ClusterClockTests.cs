@@ -14,7 +14,7 @@ public sealed class ClusterClockTests
     [InlineData(350)]
     [InlineData(1500)]
     [InlineData(1900)]
-    public void It_runs_as_fast_as_the_clock_however_many_entries_there_are(int microseconds)
+    public void Cluster_time_runs_as_fast_as_the_clock_however_many_entries_there_are(int microseconds)
     {
         var clock = new ClusterClock(TimeSpan.Zero);
         TimeSpan now = TimeSpan.Zero;
@@ -40,7 +40,7 @@ public sealed class ClusterClockTests
 
     /// <summary>One faulty machine must not stop any other, and the cluster must continue.</summary>
     [Fact]
-    public void A_leader_can_be_elected_behind_an_entry_of_the_last_time_there_is()
+    public void A_leader_can_be_elected_after_an_entry_with_the_maximum_timestamp()
     {
         var late = new EntryStamp(EntryStamp.TimeMax, FeatureLevel.First);
         var cluster = new Cluster(3, logs: [[1, 1], [1, 1], [1, 1]], term: 5);

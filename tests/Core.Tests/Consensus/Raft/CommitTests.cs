@@ -10,7 +10,7 @@ public sealed class CommitTests
 {
     /// <summary>Paper §5.3.</summary>
     [Fact]
-    public void An_entry_is_committed_once_a_majority_holds_it_and_followers_are_told()
+    public void An_entry_is_committed_once_a_majority_holds_it_and_followers_are_notified()
     {
         var cluster = new Cluster(5);
         Member leader = cluster.Elect(1);
@@ -59,7 +59,7 @@ public sealed class CommitTests
 
     /// <summary>Paper figure 8 (e): with an entry of its own term the older one is committed too, and n5 can no longer win.</summary>
     [Fact]
-    public void Figure_8_e_an_entry_of_the_own_term_commits_what_precedes_it()
+    public void Figure_8_e_an_entry_of_the_leaders_term_commits_the_entries_before_it()
     {
         Cluster cluster = FigureEight(out Member first);
         cluster.Cut(1, 4, 5);
@@ -75,7 +75,7 @@ public sealed class CommitTests
 
     /// <summary>Paper §5.4.2, §8: a leader starts its term with an empty entry, so that it can commit at all.</summary>
     [Fact]
-    public void A_new_leader_commits_what_it_inherited_through_a_noop_of_its_own()
+    public void A_new_leader_commits_inherited_entries_through_a_noop_of_its_own()
     {
         var cluster = new Cluster(3, logs: [[1, 2, 2], [1, 2, 2], [1]]);
         Member leader = cluster.Elect(1);
@@ -132,7 +132,7 @@ public sealed class CommitTests
 
     /// <summary>Invariant D2, the "ABA" race: index 2 is written, truncated and written again while the first write is still in progress.</summary>
     [Fact]
-    public void A_ticket_vouches_for_nothing_that_was_cut_behind_it()
+    public void A_ticket_does_not_cover_entries_that_were_truncated_after_it_was_issued()
     {
         var cluster = new Cluster(3, term: 1);
         Member follower = cluster[1];
@@ -151,7 +151,7 @@ public sealed class CommitTests
 
     /// <summary>Invariant D2: durable entries that are truncated no longer count as durable either.</summary>
     [Fact]
-    public void A_cut_takes_back_what_was_durable_until_the_new_entries_are()
+    public void Truncation_lowers_the_durable_index_until_the_new_entries_are_durable()
     {
         var cluster = new Cluster(3, logs: [[1, 1, 1], [], []]);
         cluster[1].DiskIsSlow = true;
@@ -163,7 +163,7 @@ public sealed class CommitTests
 
     /// <summary>Invariant D3: one completion covers all earlier writes.</summary>
     [Fact]
-    public void A_ticket_that_comes_back_brings_the_earlier_ones_with_it()
+    public void A_completed_ticket_also_completes_the_earlier_ones()
     {
         var cluster = new Cluster(1);
         Member leader = cluster.Elect(1);

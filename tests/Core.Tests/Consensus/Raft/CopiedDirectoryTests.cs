@@ -13,7 +13,7 @@ public sealed class CopiedDirectoryTests
     private readonly Cluster _cluster = new(3, isForming: true);
 
     [Fact]
-    public void They_disturb_no_running_node()
+    public void Copies_disturb_no_running_node()
     {
         Member leader = _cluster.Elect(1);
         for (int i = 0; i < 20; i++)
@@ -42,7 +42,7 @@ public sealed class CopiedDirectoryTests
     }
 
     [Fact]
-    public void What_a_directory_had_acknowledged_counts_no_more_when_an_older_image_of_it_is_heard()
+    public void The_acknowledgments_of_a_directory_stop_counting_when_a_stale_copy_of_it_sends_a_message()
     {
         Member leader = _cluster.Elect(1);
         _cluster.Cut(3);
@@ -73,7 +73,7 @@ public sealed class CopiedDirectoryTests
     }
 
     [Fact]
-    public void A_copy_of_one_node_that_another_hears_after_a_restart_takes_no_vote_away()
+    public void A_copy_of_one_node_that_contacts_another_after_a_restart_takes_no_vote_away()
     {
         StartWithLeader();
         Restart(3);
@@ -84,7 +84,7 @@ public sealed class CopiedDirectoryTests
     }
 
     [Fact]
-    public void Copies_that_a_restarted_node_hears_first_do_not_take_the_cluster_down()
+    public void Copies_that_contact_a_restarted_node_first_do_not_take_the_cluster_down()
     {
         StartWithLeader();
         Restart(3);
@@ -96,7 +96,7 @@ public sealed class CopiedDirectoryTests
 
     /// <summary>The process that responds at the address has replaced the previous one, so its requests must get responses.</summary>
     [Fact]
-    public void A_node_that_was_restarted_is_believed_at_once()
+    public void The_new_incarnation_of_a_restarted_node_is_accepted_immediately()
     {
         StartWithLeader();
         Restart(3);

@@ -67,7 +67,7 @@ public sealed class ElectionTests
 
     /// <summary>Paper §5.1: a node adopts a candidate's term even if it rejects the candidate.</summary>
     [Fact]
-    public void A_refused_vote_still_raises_the_term_and_leaves_the_vote_free()
+    public void A_rejected_vote_request_still_raises_the_term_and_leaves_the_vote_free()
     {
         var cluster = new Cluster(3, logs: [[1, 2], [], []]);
         cluster.Pass(cluster.Options.ElectionTimeoutMin);
@@ -136,7 +136,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_vote_of_a_node_that_is_no_voter_counts_for_nothing()
+    public void A_vote_from_a_non_voter_does_not_count()
     {
         var cluster = new Cluster(3);
         cluster.Campaign(1);
@@ -149,7 +149,7 @@ public sealed class ElectionTests
 
     /// <summary>The candidate may know of a change of the members that this node does not (BUGS M5).</summary>
     [Fact]
-    public void A_candidate_that_is_no_voter_as_far_as_is_known_gets_the_vote()
+    public void A_candidate_that_is_not_known_as_a_voter_gets_the_vote()
     {
         var cluster = new Cluster(3);
         cluster.Deliver(9, 2, new VoteRequest(7, new LogPosition(6, 9), true));
@@ -176,7 +176,7 @@ public sealed class ElectionTests
 
     /// <summary>BUGS E1: the grant was never sent, so the restarted node is free to vote for another.</summary>
     [Fact]
-    public void A_vote_that_a_crash_took_was_never_promised()
+    public void A_vote_that_was_lost_in_a_crash_was_never_sent()
     {
         var cluster = new Cluster(3);
         cluster[1].DiskIsSlow = true;
@@ -278,7 +278,7 @@ public sealed class ElectionTests
     /// The lease does not end earlier just because the node already knows the candidate's term.
     /// </summary>
     [Fact]
-    public void A_restarted_node_waits_also_when_the_candidates_term_is_its_own()
+    public void A_restarted_node_waits_even_if_the_candidates_term_is_its_own()
     {
         var cluster = new Cluster(3, term: 4);
         cluster.Deliver(2, 1, new VoteRequest(4, default, false));

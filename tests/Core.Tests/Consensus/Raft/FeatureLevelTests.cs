@@ -11,14 +11,14 @@ public sealed class FeatureLevelTests
     private static readonly FeatureLevel Older = FeatureLevel.First;
 
     [Fact]
-    public void A_cluster_is_formed_at_the_level_of_its_oldest_program()
+    public void A_cluster_is_formed_at_the_level_of_its_oldest_release()
     {
         Assert.Equal(FeatureLevel.Newest, Formed(oldest: FeatureLevel.Newest).Elect(1).Raft.Membership.Level);
         Assert.Equal(Older, Formed(oldest: Older).Elect(1).Raft.Membership.Level);
     }
 
     [Fact]
-    public void The_level_rises_by_an_order_when_the_last_member_has_started_with_the_new_program()
+    public void An_admin_request_raises_the_level_once_the_last_member_has_started_with_the_new_release()
     {
         Cluster cluster = Formed(oldest: Older);
         Member leader = cluster.Elect(1);
@@ -46,7 +46,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void Only_a_leader_raises_it()
+    public void Only_a_leader_raises_the_feature_level()
     {
         Cluster cluster = Formed(oldest: Older);
         cluster.Elect(1);
@@ -55,7 +55,7 @@ public sealed class FeatureLevelTests
 
     /// <summary>Cluster time continues from the end of the log, whichever node leads and whatever that node's own clock shows.</summary>
     [Fact]
-    public void The_time_of_entries_never_sinks_along_the_log()
+    public void Entry_timestamps_never_decrease_along_the_log()
     {
         var cluster = new Cluster(3, isForming: true);
         TimeSpan start = cluster.Now;

@@ -4,7 +4,7 @@ public sealed class FullDiskTests
 {
     /// <summary>The disk reports free space before it has completed its pending writes.</summary>
     [Fact]
-    public void A_leader_whose_full_disk_has_room_again_goes_on_leading()
+    public void A_leader_whose_full_disk_has_free_space_again_keeps_leading()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);

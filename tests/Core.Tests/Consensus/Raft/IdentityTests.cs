@@ -13,7 +13,7 @@ public sealed class IdentityTests
 {
     /// <summary>The new incarnation of a restarted node is recorded in the log, which is a membership change.</summary>
     [Fact]
-    public void A_wiped_member_does_not_count_again_because_another_one_starts_again()
+    public void A_wiped_member_does_not_count_again_because_another_member_restarts()
     {
         var cluster = new Cluster(3, isForming: true);
         Member leader = cluster.Elect(1);
@@ -37,7 +37,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_leader_does_not_believe_that_an_earlier_entry_has_replaced_it()
+    public void A_leader_ignores_a_notice_that_an_earlier_entry_has_replaced_it()
     {
         var cluster = new Cluster(3, isForming: true);
         Member leader = cluster.Elect(1);
@@ -49,7 +49,7 @@ public sealed class IdentityTests
 
     /// <summary>The learners in its configuration may be voters by now, with a leader that will notify it.</summary>
     [Fact]
-    public void A_new_directory_that_could_form_a_cluster_alone_gives_others_time_to_speak()
+    public void A_new_directory_that_could_form_a_cluster_alone_first_waits_for_contact_from_the_others()
     {
         var cluster = new Cluster(3, isForming: true, learners: 2);
         cluster.Pass(cluster.Options.ElectionTimeoutMin - TimeSpan.FromMilliseconds(1));
@@ -66,7 +66,7 @@ public sealed class IdentityTests
     /// This happens when the nodes are restarted one by one from a wrong working directory. The first two learn of the existing cluster.
     /// </summary>
     [Fact]
-    public void Nodes_that_have_heard_of_their_cluster_do_not_form_another_when_the_last_directory_is_exchanged()
+    public void Nodes_that_have_learned_of_their_cluster_do_not_form_another_when_the_last_directory_is_replaced()
     {
         var cluster = new Cluster(3, isForming: true);
         Member leader = cluster.Elect(3);
@@ -87,7 +87,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_cluster_is_formed_when_every_voter_is_there_and_its_first_entry_says_who_they_are()
+    public void A_cluster_is_formed_when_every_voter_is_reachable_and_its_first_entry_records_their_directories()
     {
         var cluster = new Cluster(3, isForming: true);
         cluster.Cut(3);
@@ -117,7 +117,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void The_first_voter_of_a_new_cluster_asks_at_each_heartbeat_and_the_others_leave_it_to_that()
+    public void The_first_voter_of_a_new_cluster_campaigns_at_each_heartbeat_interval_and_the_others_wait()
     {
         var cluster = new Cluster(3, isForming: true);
         cluster.Cut(3);
@@ -137,7 +137,7 @@ public sealed class IdentityTests
 
     /// <summary>A copy taken while the directory was new looks the same, and the cluster that it was copied from may have a leader.</summary>
     [Fact]
-    public void A_lone_voter_waits_for_a_leader_unless_its_directory_is_of_this_start()
+    public void A_lone_voter_waits_for_a_leader_unless_its_directory_was_created_at_this_startup()
     {
         var cluster = new Cluster(1, isForming: true);
         cluster[1].Restart();
@@ -151,7 +151,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Once_it_is_formed_a_majority_is_enough()
+    public void A_majority_is_enough_once_the_cluster_is_formed()
     {
         Cluster cluster = Formed();
         cluster.Cut(1);
@@ -159,7 +159,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Among_those_who_form_a_cluster_a_vote_is_not_given_twice_in_a_term()
+    public void A_node_that_is_forming_a_cluster_does_not_vote_twice_in_a_term()
     {
         var cluster = new Cluster(3, isForming: true);
         var asked = new VoteRequest(1, default, LeadershipTransfer: true, new NodeIdentity(7));
@@ -170,7 +170,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Votes_for_the_directory_that_had_the_number_before_count_for_nothing()
+    public void Votes_for_a_previous_directory_with_the_same_node_id_do_not_count()
     {
         var cluster = new Cluster(2, isForming: true);
         cluster.Campaign(1);
@@ -187,7 +187,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_voter_that_was_wiped_votes_for_nobody_and_counts_for_nothing_and_hears_of_it()
+    public void A_wiped_voter_does_not_vote_or_count_and_learns_that_it_is_replaced()
     {
         Cluster cluster = Formed();
         cluster.Cut(2);
@@ -225,7 +225,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_wiped_voter_that_has_joined_anew_is_a_voter_again()
+    public void A_wiped_voter_that_has_rejoined_is_a_voter_again()
     {
         Cluster cluster = Formed();
         cluster[3].Wipe();
@@ -244,7 +244,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Of_a_node_that_joins_only_an_answer_of_now_tells_the_directory()
+    public void Only_a_current_response_determines_the_directory_of_a_joining_node()
     {
         Cluster cluster = Formed();
         cluster[3].Wipe();

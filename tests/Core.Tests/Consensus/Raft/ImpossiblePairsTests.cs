@@ -33,7 +33,7 @@ public sealed class ImpossiblePairsTests
 
     [Theory]
     [MemberData(nameof(Impossible))]
-    public void What_no_correct_node_says_is_refused_and_told_and_changes_nothing(Role role, uint from, object message, ImpossibleWord expected)
+    public void A_message_that_no_correct_node_sends_is_rejected_and_reported_and_changes_nothing(Role role, uint from, object message, ImpossibleWord expected)
     {
         Cluster cluster = InTermFive(role);
         RaftNode node = cluster[1].Raft;
@@ -47,7 +47,7 @@ public sealed class ImpossiblePairsTests
     }
 
     [Fact]
-    public void Members_that_cannot_be_read_are_refused_before_the_log_has_them()
+    public void An_unreadable_membership_entry_is_rejected_before_it_reaches_the_log()
     {
         Cluster cluster = InTermFive(Role.Follower);
         var entry = new Entry(new LogPosition(5, 3), EntryKind.Membership, new byte[] { 9 });

@@ -14,7 +14,7 @@ public sealed class LeaderTroubleTests
     private readonly ScriptedRaft _n1 = new ScriptedRaft("1 2 3").Lead();
 
     [Fact]
-    public void A_leader_that_commits_nothing_names_who_it_waits_for_steps_down_and_campaigns_only_later()
+    public void A_leader_that_commits_nothing_reports_the_lagging_peers_steps_down_and_delays_its_next_campaign()
     {
         _n1.Propose();
         Beat(50);
@@ -98,7 +98,7 @@ public sealed class LeaderTroubleTests
     }
 
     [Fact]
-    public void A_burst_of_entries_leaves_in_appends_of_which_each_crosses_a_thin_link_before_the_leader_gives_way()
+    public void A_burst_of_entries_is_split_into_appends_that_each_cross_a_slow_link_before_the_leader_steps_down()
     {
         const int EntryBytes = 10_000, BytesPerHeartbeat = 6_250;
         for (int i = 0; i < 100; i++) _n1.Raft.Propose(EntryKind.Command, new byte[EntryBytes], _n1.Now, out _);
@@ -122,7 +122,7 @@ public sealed class LeaderTroubleTests
     }
 
     [Fact]
-    public void A_leader_that_hands_over_because_of_its_disk_says_so()
+    public void A_leader_that_hands_over_because_of_its_disk_reports_the_reason()
     {
         _n1.DiskHangs = true;
         _n1.Propose();
@@ -132,7 +132,7 @@ public sealed class LeaderTroubleTests
     }
 
     [Fact]
-    public void A_leader_stays_on_a_disk_that_is_as_slow_as_it_was_and_leaves_one_that_hangs()
+    public void A_leader_keeps_leading_on_a_consistently_slow_disk_and_stops_when_the_disk_hangs()
     {
         ScriptedRaft node = new("1 2 3");
         node.Follow(term: 2);

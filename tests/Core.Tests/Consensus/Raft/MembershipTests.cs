@@ -18,7 +18,7 @@ public sealed class MembershipTests
     /// does not know whether any of those changes are committed.
     /// </summary>
     [Fact]
-    public void Who_had_a_vote_between_two_changes_that_may_not_be_committed_campaigns()
+    public void A_node_that_was_a_voter_between_two_possibly_uncommitted_changes_campaigns()
     {
         var asLearner = new Membership([new Core.Members.Member(N1, MembershipRole.Voter), new Core.Members.Member(N2, MembershipRole.Learner)]);
         RaftNode node = Restarted(asLearner, new Membership(N1, N2), asLearner);
@@ -27,7 +27,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Who_never_had_a_vote_does_not_campaign()
+    public void A_node_that_never_was_a_voter_does_not_campaign()
     {
         var asLearner = new Membership([new Core.Members.Member(N1, MembershipRole.Voter), new Core.Members.Member(N2, MembershipRole.Learner)]);
         RaftNode node = Restarted(asLearner, asLearner);
@@ -43,7 +43,7 @@ public sealed class MembershipTests
     [InlineData(1, Role.Follower)]
     [InlineData(2, Role.PreCandidate)]
     [InlineData(3, Role.Follower)]
-    public void A_learner_campaigns_when_it_is_asked_for_a_vote_that_it_cannot_give_to_who_holds_less(long lastOfCandidate, Role expected)
+    public void A_learner_campaigns_when_it_must_deny_its_vote_to_a_candidate_with_a_shorter_log(long lastOfCandidate, Role expected)
     {
         var asLearner = new Membership([new Core.Members.Member(N1, MembershipRole.Voter), new Core.Members.Member(N2, MembershipRole.Learner)]);
         RaftNode node = Restarted(asLearner, asLearner, asLearner);
@@ -55,7 +55,7 @@ public sealed class MembershipTests
 
     /// <summary>Seed 2064: the target may no longer be a voter by the time it has caught up.</summary>
     [Fact]
-    public void Leadership_is_not_handed_to_who_is_losing_its_vote()
+    public void Leadership_is_not_transferred_to_a_node_that_is_losing_its_vote()
     {
         var cluster = new Cluster(4);
         RaftNode leader = cluster.Elect(1).Raft;

@@ -13,7 +13,7 @@ namespace DEngine.Core.Tests.Raft;
 public sealed class ModelTests
 {
     [Fact]
-    public void Any_two_majorities_share_a_voter_and_half_is_none()
+    public void Any_two_majorities_share_a_voter_and_half_is_not_a_majority()
     {
         for (uint voters = 1; voters <= 9; voters++)
         {
@@ -24,7 +24,7 @@ public sealed class ModelTests
     }
 
     [Property(MaxTest = 500)]
-    public Property What_a_majority_has_reached_is_the_largest_value_that_a_majority_is_at_or_above()
+    public Property The_value_reached_by_a_majority_is_the_largest_that_a_majority_is_at_or_above()
     {
         Gen<long> value = Gen.Choose(0, 20).Select(number => (long)number);
         Gen<long[]> values = Gen.Choose(1, 9).SelectMany(count => value.ArrayOf(count));
@@ -37,7 +37,7 @@ public sealed class ModelTests
     }
 
     [Fact]
-    public void A_configuration_has_voters_each_once_in_any_order()
+    public void A_configuration_needs_distinct_valid_voters_and_accepts_them_in_any_order()
     {
         var membership = new Membership(new NodeId(3), new NodeId(1), new NodeId(2));
         Assert.Equal([new NodeId(1), new NodeId(2), new NodeId(3)], membership.Voters.ToArray());
@@ -77,7 +77,7 @@ public sealed class ModelTests
 
     /// <summary>Checks the documentation's worked example, and every limit and term against a linear search.</summary>
     [Fact]
-    public void Where_logs_may_still_agree_is_the_last_entry_within_limit_and_term()
+    public void The_last_possible_match_of_two_logs_is_the_last_entry_within_the_index_and_term_limits()
     {
         long[] terms = [1, 1, 4, 4, 6];
         var log = new RaftLog();

@@ -28,7 +28,7 @@ public sealed class OptionsTests
         Assert.Equal(option, Assert.Throws<ArgumentException>(options.Validate).ParamName);
 
     [Fact]
-    public void Of_several_options_out_of_range_the_first_is_named()
+    public void The_first_of_several_options_out_of_range_is_named()
     {
         (string Option, Func<RaftOptions, RaftOptions> Spoil)[] lastToFirst =
         [
@@ -53,7 +53,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void The_defaults_and_the_edges_are_allowed()
+    public void The_defaults_and_the_boundary_values_are_allowed()
     {
         new RaftOptions().Validate();
         new RaftOptions

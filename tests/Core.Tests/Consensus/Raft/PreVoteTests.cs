@@ -10,7 +10,7 @@ public sealed class PreVoteTests
 {
     /// <summary>Thesis §9.6.</summary>
     [Fact]
-    public void A_node_that_nobody_answers_raises_no_term_however_long_it_asks()
+    public void A_node_that_gets_no_pre_vote_responses_never_raises_its_term()
     {
         var cluster = new Cluster(3);
         cluster.Cut(1);
@@ -26,7 +26,7 @@ public sealed class PreVoteTests
     }
 
     [Fact]
-    public void Answering_a_pre_vote_changes_neither_term_nor_vote_nor_disk()
+    public void Responding_to_a_pre_vote_changes_neither_term_nor_vote_nor_disk()
     {
         var cluster = new Cluster(3, term: 3);
         cluster.Pass(cluster.Options.ElectionTimeoutMin);
@@ -40,7 +40,7 @@ public sealed class PreVoteTests
 
     /// <summary>BUGS P1 (etcd #8243): n3 was left behind in term 1 and is needed to replace the leader of term 5.</summary>
     [Fact]
-    public void A_rejoiner_of_a_low_term_is_needed_and_its_pre_vote_counts()
+    public void A_rejoining_node_with_a_low_term_is_needed_and_its_pre_vote_counts()
     {
         var cluster = new Cluster(3, logs: [[1, 5], [1, 5], [1]]);
         cluster.Cut(2);
@@ -51,7 +51,7 @@ public sealed class PreVoteTests
 
     /// <summary>BUGS P1: when the rejoining node campaigns itself, it learns the term and yields to the better log.</summary>
     [Fact]
-    public void A_rejoiner_of_a_low_term_that_asks_itself_catches_up_with_the_term()
+    public void A_rejoining_node_with_a_low_term_that_campaigns_learns_the_current_term()
     {
         var cluster = new Cluster(3, logs: [[1, 5], [1, 5], [1]]);
         cluster.Campaign(3);
@@ -76,7 +76,7 @@ public sealed class PreVoteTests
 
     /// <summary>Thesis §4.2.3; BUGS P8.</summary>
     [Fact]
-    public void A_follower_that_hears_its_leader_refuses_everyone_else_and_keeps_its_term()
+    public void A_follower_in_contact_with_its_leader_rejects_all_candidates_and_keeps_its_term()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
@@ -95,7 +95,7 @@ public sealed class PreVoteTests
 
     /// <summary>Thesis §4.2.3; BUGS P8: a leader protects itself.</summary>
     [Fact]
-    public void A_leader_is_not_unseated_by_a_disturber()
+    public void A_leader_is_not_deposed_by_a_disruptive_node()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
@@ -108,7 +108,7 @@ public sealed class PreVoteTests
 
     /// <summary>Thesis §4.2.3; BUGS T4: the leader itself asked for this campaign.</summary>
     [Fact]
-    public void A_campaign_that_the_leader_asked_for_passes_the_guard()
+    public void A_campaign_that_the_leader_asked_for_bypasses_leader_protection()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
@@ -130,7 +130,7 @@ public sealed class PreVoteTests
 
     /// <summary>BUGS P2: a node responds to a leader of an older term with the newer term.</summary>
     [Fact]
-    public void A_leader_of_an_older_term_is_told_and_steps_down()
+    public void A_leader_of_an_older_term_learns_the_newer_term_and_steps_down()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

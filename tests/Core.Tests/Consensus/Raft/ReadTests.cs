@@ -63,7 +63,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public void Reads_behind_a_round_that_nobody_confirms_get_another_one_soon()
+    public void Reads_that_wait_after_an_unconfirmed_round_get_another_round_soon()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -85,7 +85,7 @@ public sealed class ReadTests
     [InlineData(100)]
     [InlineData(300)]
     [InlineData(1000)]
-    public void A_lease_lives_under_any_rate_of_reads(int passesPerRoundTrip)
+    public void A_lease_stays_valid_under_any_rate_of_reads(int passesPerRoundTrip)
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -209,7 +209,7 @@ public sealed class ReadTests
 
     /// <summary>Thesis §6.4.1, §3.10: no lease while leadership is being handed over.</summary>
     [Fact]
-    public void A_transfer_suspends_the_lease_and_an_abandoned_one_gives_it_back_if_nobody_was_told_to_campaign()
+    public void A_transfer_suspends_the_lease_and_an_aborted_one_restores_it_if_no_TimeoutNow_was_sent()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);

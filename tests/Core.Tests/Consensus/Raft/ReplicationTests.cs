@@ -23,7 +23,7 @@ public sealed class ReplicationTests
 
     [Theory]
     [MemberData(nameof(FigureSeven))]
-    public void Figure_7_logs_are_repaired_with_one_refusal_per_term_in_conflict(string name, long[] follower, int refusalsMax)
+    public void Figure_7_logs_are_repaired_with_one_rejection_per_term_in_conflict(string name, long[] follower, int refusalsMax)
     {
         var cluster = new Cluster(3, logs: [Leader, Leader, follower], term: 7);
         cluster.Cut(1, 3);
@@ -73,7 +73,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void A_late_copy_of_an_older_append_cuts_nothing()
+    public void A_late_copy_of_an_older_append_truncates_nothing()
     {
         var cluster = new Cluster(3, term: 1);
         cluster.Deliver(2, 1, new AppendRequest(2, default, 0, 0, 3), Cluster.Entries(1, 2, 2, 2));
@@ -96,7 +96,7 @@ public sealed class ReplicationTests
 
     /// <summary>Paper §5.3; BUGS L2: a heartbeat does not check the log, so it commits no more than the peer is known to hold.</summary>
     [Fact]
-    public void A_heartbeat_commits_never_beyond_what_the_peer_is_known_to_hold()
+    public void A_heartbeat_never_commits_beyond_what_the_peer_is_known_to_hold()
     {
         var cluster = new Cluster(3, logs: [[1], [1], [1, 2, 2, 2, 2]], term: 2);
         cluster.Cut(1, 3);
@@ -115,7 +115,7 @@ public sealed class ReplicationTests
 
     /// <summary>Paper figure 2, AppendEntries rule 2; BUGS L5.</summary>
     [Fact]
-    public void An_append_behind_a_gap_or_a_conflict_is_refused_with_a_hint()
+    public void An_append_after_a_gap_or_a_conflict_is_rejected_with_a_hint()
     {
         var cluster = new Cluster(3, logs: [[1, 1, 4, 4], [], []]);
         cluster.Deliver(2, 1, new AppendRequest(9, new LogPosition(8, 7), 0, 3, 1), Cluster.Entries(8, 9));
@@ -128,7 +128,7 @@ public sealed class ReplicationTests
 
     /// <summary>BUGS L8.</summary>
     [Fact]
-    public void A_refusal_that_arrives_late_does_not_rewind_the_leader()
+    public void A_late_rejection_does_not_rewind_the_leader()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -143,7 +143,7 @@ public sealed class ReplicationTests
 
     /// <summary>BUGS L8: while probing, only the response to the probe counts.</summary>
     [Fact]
-    public void A_refusal_of_an_earlier_probe_is_ignored_while_another_is_under_way()
+    public void A_rejection_of_an_earlier_probe_is_ignored_while_another_is_in_flight()
     {
         var progress = new PeerProgress(new NodeId(2), new RaftOptions());
         progress.Reset(10, TimeSpan.Zero);
@@ -157,7 +157,7 @@ public sealed class ReplicationTests
 
     /// <summary>BUGS L16.</summary>
     [Fact]
-    public void Answers_that_arrive_after_step_down_change_nothing()
+    public void Responses_that_arrive_after_step_down_change_nothing()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -176,7 +176,7 @@ public sealed class ReplicationTests
 
     /// <summary>A response from an earlier term of the same leader proves nothing about the current term; BUGS L16.</summary>
     [Fact]
-    public void Answers_of_an_earlier_term_of_the_same_leader_change_nothing()
+    public void Responses_from_an_earlier_term_of_the_same_leader_change_nothing()
     {
         var cluster = new Cluster(3, term: 4);
         Member leader = cluster.Elect(1);
@@ -190,7 +190,7 @@ public sealed class ReplicationTests
 
     /// <summary>The in-flight window keeps a slow peer from being flooded. The waiting entries follow when the peer responds.</summary>
     [Fact]
-    public void No_more_than_the_window_is_under_way_to_a_peer()
+    public void No_more_than_the_window_is_in_flight_to_a_peer()
     {
         var cluster = new Cluster(3, new RaftOptions { InflightMessagesMax = 3, AppendEntriesMax = 2 });
         Member leader = cluster.Elect(1);

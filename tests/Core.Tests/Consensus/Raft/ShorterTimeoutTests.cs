@@ -11,7 +11,7 @@ public sealed class ShorterTimeoutTests
     private readonly Cluster _cluster = new(3, isForming: true);
 
     [Fact]
-    public void It_does_not_vote_before_the_longer_one_is_over()
+    public void A_restarted_node_does_not_vote_before_its_earlier_longer_timeout_is_over()
     {
         Start();
         _cluster.Campaign(3);
@@ -24,7 +24,7 @@ public sealed class ShorterTimeoutTests
     }
 
     [Fact]
-    public void It_does_not_campaign_before_the_longer_one_is_over()
+    public void A_restarted_node_does_not_campaign_before_its_earlier_longer_timeout_is_over()
     {
         Start();
         _cluster.Campaign(2);

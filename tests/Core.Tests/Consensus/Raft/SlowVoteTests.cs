@@ -52,7 +52,7 @@ public sealed class SlowVoteTests
     }
 
     [Fact]
-    public void A_voter_helps_no_further_term_to_begin_until_its_vote_is_durable()
+    public void A_voter_grants_no_pre_vote_for_a_later_term_until_its_vote_is_durable()
     {
         _n1.DiskHangs = true;
         _n1.Receive(2, new VoteRequest(2, _n1.Raft.Log.Last, false, DirectoryOf(2), DirectoryOf(1)));

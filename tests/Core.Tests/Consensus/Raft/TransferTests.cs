@@ -11,7 +11,7 @@ public sealed class TransferTests
     private static readonly NodeId N2 = new(2);
 
     [Fact]
-    public void A_target_that_is_caught_up_is_told_at_once_and_leads_without_pre_vote()
+    public void A_target_that_is_caught_up_gets_TimeoutNow_immediately_and_leads_without_pre_vote()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -40,7 +40,7 @@ public sealed class TransferTests
 
     /// <summary>BUGS T1.</summary>
     [Fact]
-    public void A_transfer_to_a_dead_target_is_abandoned_and_proposals_are_taken_again()
+    public void A_transfer_to_a_dead_target_is_aborted_and_proposals_are_accepted_again()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -90,7 +90,7 @@ public sealed class TransferTests
     }
 
     [Fact]
-    public void A_leader_ignores_a_TimeoutNow_and_hands_over_to_no_stranger_and_not_to_itself()
+    public void A_leader_ignores_a_TimeoutNow_and_hands_over_neither_to_a_non_member_nor_to_itself()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -103,7 +103,7 @@ public sealed class TransferTests
     }
 
     [Fact]
-    public void Without_a_target_the_one_that_is_furthest_along_is_chosen()
+    public void Without_a_target_the_most_up_to_date_peer_is_chosen()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);

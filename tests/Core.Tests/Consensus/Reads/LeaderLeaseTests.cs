@@ -7,7 +7,7 @@ public sealed class LeaderLeaseTests
     private readonly LeaderLease _lease = new();
 
     [Fact]
-    public void A_lease_ends_where_the_latest_confirmation_says()
+    public void A_lease_ends_at_the_time_of_its_latest_confirmation()
     {
         _lease.Renew(1, At(10));
         _lease.Renew(2, At(20));
@@ -26,7 +26,7 @@ public sealed class LeaderLeaseTests
     }
 
     [Fact]
-    public void What_the_old_voters_have_confirmed_renews_no_lease_of_the_new_ones()
+    public void A_confirmation_by_the_old_voters_renews_no_lease_of_the_new_ones()
     {
         _lease.Renew(1, At(10));
         _lease.Revoke(roundMin: 3);

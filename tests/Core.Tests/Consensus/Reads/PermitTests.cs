@@ -30,7 +30,7 @@ public sealed class PermitTests
     }
 
     [Fact]
-    public void A_leader_that_is_no_member_any_more_serves_no_lease_read()
+    public void A_leader_that_is_no_longer_a_member_serves_no_lease_read()
     {
         ScriptedRaft node = Leading(new() { AreNamed = true }).TimeOut().Confirmed(2);
         node.From(2, new IdentityNotice(4, new NodeIdentity(77), default, At(4, 9)));

@@ -56,7 +56,7 @@ public sealed class ReadQueueTests
     }
 
     [Fact]
-    public void The_order_is_kept_however_many_wait()
+    public void Reads_keep_their_order_however_many_wait()
     {
         for (uint i = 0; i < 10; i++) Ask(i);
         _reads.Join(round: 1);
@@ -73,7 +73,7 @@ public sealed class ReadQueueTests
     }
 
     [Fact]
-    public void A_read_that_waits_for_a_round_that_was_not_started_is_noticed()
+    public void A_read_that_waits_for_a_round_that_was_not_started_is_detected()
     {
         Ask(1);
         _reads.Join(round: 2);

@@ -10,7 +10,7 @@ public sealed class AbandonedPeerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_mark_ends_with_a_new_life_of_the_peer_and_with_a_new_term_of_the_leader(bool isElectedAgain)
+    public void The_abandoned_mark_ends_with_a_new_incarnation_of_the_peer_and_with_a_new_term_of_the_leader(bool isElectedAgain)
     {
         var peer = new PeerProgress(new NodeId(2), new RaftOptions());
         peer.Reset(next: 6, TimeSpan.Zero);

@@ -11,7 +11,7 @@ namespace DEngine.Core.Tests.Recovery;
 public sealed class GapClosingTests
 {
     [Fact]
-    public void The_gap_is_asked_for_from_behind_the_log_and_from_its_start_if_its_end_was_superseded()
+    public void Entries_are_requested_from_after_the_logs_end_and_from_its_start_if_its_end_was_superseded()
     {
         RaftLog log = LogOf(1, 1, 1);
         LogFill fill = FillBefore(Entries(6, 3, 3));
@@ -29,7 +29,7 @@ public sealed class GapClosingTests
     [InlineData(1, nameof(FillProgress.Complete))]
     [InlineData(2, nameof(FillProgress.Impossible))]
     [InlineData(0, nameof(FillProgress.Some))]
-    public void An_answer_that_reaches_the_snapshot_decides_only_if_it_knows_what_precedes_it(long previousTerm, string progress)
+    public void A_response_that_reaches_the_snapshot_is_conclusive_only_if_it_knows_the_preceding_term(long previousTerm, string progress)
     {
         var answer = new FillAnswer(At(3, 5), At(previousTerm, 3), 1);
         Assert.Equal(progress, FillBefore(Entries(5, 3)).Take(answer, Entries(4, 2), new RaftLog(start: At(1, 3))).ToString());
@@ -39,7 +39,7 @@ public sealed class GapClosingTests
     [InlineData(0, 1)]
     [InlineData(2, 1)]
     [InlineData(3, 0)]
-    public void Where_nothing_is_missing_the_entry_before_the_gap_is_put_back_unless_it_is_compacted(long compacted, int count)
+    public void If_nothing_is_missing_the_entry_before_the_gap_is_restored_unless_it_is_compacted(long compacted, int count)
     {
         RaftLog log = LogOf(1, 1, 1);
         if (compacted > 0) log.DropThrough(compacted);
@@ -56,7 +56,7 @@ public sealed class GapClosingTests
     }
 
     [Fact]
-    public void An_answer_says_that_nothing_precedes_the_first_entry_and_holds_nothing_of_an_earlier_answer()
+    public void A_response_reports_that_nothing_precedes_the_first_entry_and_holds_nothing_from_an_earlier_response()
     {
         List<Entry> entries = [.. Entries(7, 1)];
         Assert.True(LogFill.TryAnswer(new FillRequest(At(1, 1), 1), LogOf(1), [], 1000, entries, out LogPosition previous));
@@ -64,7 +64,7 @@ public sealed class GapClosingTests
     }
 
     [Fact]
-    public void A_piece_answers_for_an_entry_that_the_log_has_compacted()
+    public void A_piece_provides_an_entry_that_the_log_has_compacted()
     {
         List<Entry> entries = [];
         Assert.True(LogFill.TryAnswer(new FillRequest(At(1, 3), 1), new RaftLog(start: At(1, 3)), [new LogPiece(Entries(2, 1, 1))], 1000, entries, out _));

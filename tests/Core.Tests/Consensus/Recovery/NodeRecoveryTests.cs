@@ -25,7 +25,7 @@ public sealed class NodeRecoveryTests
     [InlineData("", "1:1 1:2", 1, "0:0 to 1:2")]
     [InlineData("1:1 1:2", "1:1 1:2 1:3", 0, "1:2 to 1:3")]
     [InlineData("1:2", "", 3, "1:2 to 1:2")]
-    public void A_sound_directory_starts_with_its_newest_snapshot_and_is_not_changed(string snapshots, string log, long droppedBefore, string expected) =>
+    public void An_intact_directory_starts_with_its_newest_snapshot_and_is_not_changed(string snapshots, string log, long droppedBefore, string expected) =>
         Assert.Equal($"{expected}, None", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
 
     [Theory]
@@ -34,29 +34,29 @@ public sealed class NodeRecoveryTests
     [InlineData("!1:2 !1:4", "1:1 1:2 1:3", 0, "0:0 to 1:3, Damaged, write Damaged, sync, set aside 1:4, set aside 1:2")]
     [InlineData("1:2 !1:4", "1:5 1:6", 5, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync, set aside 1:4")]
     [InlineData("2:3 !2:5", "1:1 1:2 1:3", 0, "2:3 to 2:3, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync, set aside 2:5")]
-    public void A_damaged_snapshot_is_set_aside_when_what_is_lost_with_it_is_written_down(string snapshots, string log, long droppedBefore, string expected) =>
+    public void A_corrupt_snapshot_is_set_aside_after_any_resulting_loss_is_recorded(string snapshots, string log, long droppedBefore, string expected) =>
         Assert.Equal(expected, Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
 
     [Theory]
     [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync")]
     [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync")]
     [InlineData("", RecoveryReason.Superseded, "1:2 to 1:2, Superseded, write Superseded, sync")]
-    public void A_log_that_rests_on_a_missing_snapshot_is_damaged_and_an_older_image_stays_one(string log, RecoveryReason found, string expected) =>
+    public void A_log_that_depends_on_a_missing_snapshot_is_corrupt_and_a_stale_copy_stays_a_stale_copy(string log, RecoveryReason found, string expected) =>
         Assert.Equal(expected, Start("1:2", log, Sound with { DroppedBefore = 4, Recovery = found }));
 
     [Fact]
-    public void A_log_that_begins_too_late_lacks_a_snapshot_though_no_note_says_so() =>
+    public void A_log_that_begins_too_late_lacks_a_snapshot_even_if_no_record_shows_that() =>
         Assert.Equal("1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound));
 
     [Fact]
-    public void A_damaged_log_that_begins_too_late_is_discarded() =>
+    public void A_corrupt_log_that_begins_too_late_is_discarded() =>
         Assert.Equal("1:2 to 1:2, Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound with { Recovery = RecoveryReason.Damaged }));
 
     [Theory]
     [InlineData("2:3", "1:1 1:2 1:3", 0, "0:0 to 1:3")]
     [InlineData("2:3", "1:1 3:2", 0, "0:0 to 3:2")]
     [InlineData("1:1 2:3", "1:2 1:3 1:4", 2, "1:1 to 1:4")]
-    public void A_log_that_differs_from_the_newest_snapshot_is_believed_with_the_one_before(string snapshots, string log, long droppedBefore, string kept) =>
+    public void A_log_that_differs_from_the_newest_snapshot_is_trusted_and_used_with_the_previous_snapshot(string snapshots, string log, long droppedBefore, string kept) =>
         Assert.Equal($"{kept}, None, remove 2:3", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class NodeRecoveryTests
     [InlineData("2:2 2:3", "1:1 1:2 1:3", 0, RecoveryReason.None)]
     [InlineData("!1:1 2:3", "1:2 1:3", 0, RecoveryReason.None)]
     [InlineData("2:3", "1:1 1:2 1:3", 0, RecoveryReason.UnsyncedLost)]
-    public void A_log_that_is_overtaken_or_does_not_stand_by_itself_begins_anew(string snapshots, string log, long droppedBefore, RecoveryReason found) =>
+    public void A_log_that_is_overtaken_or_not_usable_without_the_newest_snapshot_is_restarted_after_it(string snapshots, string log, long droppedBefore, RecoveryReason found) =>
         Assert.Equal($"2:3 to 2:3, {found}, restart behind 3, sync", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore, Recovery = found }));
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class NodeRecoveryTests
     [InlineData("!1:2", 3, "", "garbage in 1:2")]
     [InlineData("!1:1 !1:2", 0, "torn", "garbage in 1:2; garbage in 1:1; torn")]
     [InlineData("1:2", 6, "", "The snapshot of entries up to 5, which the log depends on, is missing")]
-    public void All_damage_and_all_repairs_are_told(string snapshots, long droppedBefore, string ofLog, string expected)
+    public void All_corruption_and_all_repairs_are_reported(string snapshots, long droppedBefore, string ofLog, string expected)
     {
         LogRecovery told = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
         Assert.Equal((expected, 3), (told.Damage, told.Repairs));
@@ -89,7 +89,7 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2", "1:1", "1:5", true, false, "1:1, 1:5")]
     [InlineData("1:3", "", "1:4", true, false, "1:4")]
     [InlineData("1:3", "", "1:2, 1:5", true, true, "1:2, 1:5")]
-    public void A_gap_may_be_filled_only_if_it_follows_on_the_log_and_nothing_else_is_lost(
+    public void A_gap_may_be_filled_only_if_it_follows_the_log_and_nothing_else_is_lost(
         string snapshots, string log, string pieces, bool saysLog, bool mayBeFilled, string kept)
     {
         LogRecovery found = Sound with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = saysLog };
@@ -101,7 +101,7 @@ public sealed class NodeRecoveryTests
     [InlineData("", 1, 1)]
     [InlineData("", 3, 2)]
     [InlineData("!1:3", 1, 0)]
-    public void No_more_is_known_to_be_committed_than_is_there_and_nothing_after_a_loss(string snapshots, long found, long expected) =>
+    public void The_commit_index_at_startup_is_capped_by_the_log_and_is_zero_after_a_loss(string snapshots, long found, long expected) =>
         Assert.Equal(expected, Read(snapshots, Entries("1:1 1:2"), Sound with { Committed = found }).Storage.Committed);
 
     [Theory]
@@ -112,7 +112,7 @@ public sealed class NodeRecoveryTests
         Assert.Equal(new HardState(term, new NodeId(vote)), Read(snapshot, [], Sound).HardState);
 
     [Fact]
-    public void A_term_that_only_the_snapshot_names_is_written_down_before_the_node_acts_in_it() =>
+    public void A_term_that_only_the_snapshot_names_is_persisted_before_the_node_acts_in_it() =>
         Assert.Equal("4:2 to 4:2, None, write term 4, sync", Start("4:2", "", Sound));
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class NodeRecoveryTests
     }
 
     [Fact]
-    public void Only_a_snapshot_without_members_is_a_backup_that_gives_the_directory_its_history()
+    public void Only_a_snapshot_without_members_is_a_backup_that_gives_the_directory_its_lineage()
     {
         NodeRecovery restored = Read("1:2", [], Sound);
         Assert.Equal(HistoryId.OfBackup(restored.Snapshot), restored.History);

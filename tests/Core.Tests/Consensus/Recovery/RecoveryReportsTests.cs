@@ -15,7 +15,7 @@ public sealed class RecoveryReportsTests
     public RecoveryReportsTests() => _reports.BeginRequest();
 
     [Fact]
-    public void A_majority_is_lost_when_those_that_lack_nothing_are_no_quorum()
+    public void A_majority_is_lost_when_the_intact_nodes_are_not_a_quorum()
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Assert.False(_reports.IsMajorityLost(Three));
@@ -27,7 +27,7 @@ public sealed class RecoveryReportsTests
     }
 
     [Fact]
-    public void A_voter_that_knows_a_leader_says_that_no_majority_is_lost()
+    public void A_voter_that_knows_a_leader_proves_that_no_majority_is_lost()
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
@@ -37,7 +37,7 @@ public sealed class RecoveryReportsTests
     }
 
     [Fact]
-    public void Damage_is_not_given_up_by_the_nodes_themselves()
+    public void The_nodes_do_not_accept_a_loss_from_corruption_by_themselves()
     {
         Add(1, RecoveryReason.Damaged);
         Add(2, RecoveryReason.UnsyncedLost);
@@ -47,7 +47,7 @@ public sealed class RecoveryReportsTests
     }
 
     [Fact]
-    public void An_answer_counts_for_two_questions()
+    public void A_report_stays_fresh_for_two_requests()
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
@@ -79,7 +79,7 @@ public sealed class RecoveryReportsTests
     }
 
     [Fact]
-    public void Members_are_missing_at_the_tenth_question_without_an_answer()
+    public void Members_are_missing_at_the_tenth_request_without_a_response()
     {
         for (int question = 1; question < 10; question++)
         {
@@ -94,7 +94,7 @@ public sealed class RecoveryReportsTests
 
     /// <summary>The two others had voted for the longest log. Then its disk was corrupted, and they continued without it (seed 90328).</summary>
     [Fact]
-    public void A_log_that_damage_has_shortened_is_given_up_by_an_operator_only()
+    public void Only_an_operator_gives_up_a_log_that_corruption_has_shortened()
     {
         var members = new Membership(new NodeId(1), new NodeId(2));
         var reports = new RecoveryReports();
@@ -110,7 +110,7 @@ public sealed class RecoveryReportsTests
 
     /// <summary>Another power loss removes only the ends of logs, and every node has reported again.</summary>
     [Fact]
-    public void A_log_that_has_lost_its_end_again_is_what_it_is_now()
+    public void A_log_that_has_lost_its_end_again_counts_with_its_current_length()
     {
         var reports = new RecoveryReports();
         reports.BeginRequest();
@@ -121,7 +121,7 @@ public sealed class RecoveryReportsTests
 
     /// <summary>Every incarnation of a node numbers its requests from 1.</summary>
     [Fact]
-    public void An_answer_to_a_question_of_an_earlier_life_neither_counts_nor_shuts_out_a_real_one()
+    public void A_response_to_a_request_of_an_earlier_incarnation_neither_counts_nor_blocks_a_real_one()
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
@@ -133,7 +133,7 @@ public sealed class RecoveryReportsTests
     }
 
     [Fact]
-    public void An_answer_that_was_overtaken_does_not_replace_the_newer_one()
+    public void A_response_that_was_overtaken_does_not_replace_the_newer_one()
     {
         _reports.BeginRequest();
         Add(2, RecoveryReason.None, lastIndex: 9);
@@ -143,7 +143,7 @@ public sealed class RecoveryReportsTests
 
     /// <summary>The nodes may have been cut off since they responded, and have committed entries among themselves.</summary>
     [Fact]
-    public void Only_fresh_answers_of_a_whole_quorum_prove_that_nothing_was_committed()
+    public void Only_fresh_responses_from_a_full_quorum_prove_that_nothing_was_committed()
     {
         HoldsNothing(2);
         Assert.False(_reports.IsNothingCommitted(Three));
@@ -187,7 +187,7 @@ public sealed class RecoveryReportsTests
     [InlineData(3, 6, 9, false)]
     [InlineData(3, 6, 10, true)]
     [InlineData(4, 6, 10, false)]
-    public void After_an_accepted_loss_only_a_member_that_is_long_silent_and_holds_more_is_missed(uint node, long last, int unanswered, bool isMissed)
+    public void After_an_accepted_loss_only_a_long_silent_member_with_a_longer_log_counts_as_missing(uint node, long last, int unanswered, bool isMissed)
     {
         Add(node, RecoveryReason.None, lastIndex: last);
         for (int question = 0; question < unanswered; question++) _reports.BeginRequest();

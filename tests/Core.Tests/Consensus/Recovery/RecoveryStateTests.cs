@@ -19,7 +19,7 @@ public sealed class RecoveryStateTests
     }
 
     [Fact]
-    public void An_accepted_loss_makes_it_count_and_another_loss_does_not()
+    public void A_node_counts_after_an_accepted_loss_and_stops_counting_after_another_loss()
     {
         _recovery.Begin(RecoveryReason.UnsyncedLost, id: 5, term: 1);
         _recovery.AcceptLoss(isOrdered: false);
@@ -65,7 +65,7 @@ public sealed class RecoveryStateTests
     }
 
     [Fact]
-    public void What_one_leader_has_named_says_nothing_under_the_next()
+    public void A_target_from_one_leader_does_not_apply_under_the_next()
     {
         _recovery.BeginTerm(2);
         _recovery.SetTarget(10);
@@ -75,7 +75,7 @@ public sealed class RecoveryStateTests
     }
 
     [Fact]
-    public void An_older_image_of_a_directory_does_not_recover()
+    public void A_stale_copy_of_a_directory_does_not_recover()
     {
         _recovery.Begin(RecoveryReason.Superseded, id: 5, term: 1);
         Assert.Throws<InvariantViolationException>(_recovery.End);
@@ -83,7 +83,7 @@ public sealed class RecoveryStateTests
     }
 
     [Fact]
-    public void People_hear_everything_once()
+    public void Each_stage_and_each_change_of_the_missing_members_is_reported_once()
     {
         Assert.True(_recovery.TryMarkReported(RecoveryStage.MajorityLost));
         Assert.True(_recovery.TryMarkReported(RecoveryStage.HeldByLearner));

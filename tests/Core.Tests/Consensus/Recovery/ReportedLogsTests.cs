@@ -17,7 +17,7 @@ public sealed class ReportedLogsTests
     [InlineData(4, 5, 0)]
     [InlineData(4, 6, 4)]
     [InlineData(5, 6, 0)]
-    public void An_order_has_to_name_a_member_without_a_vote_that_holds_more_than_the_voters(uint node, long last, uint toBeNamed)
+    public void An_accept_loss_request_must_name_a_non_voting_member_that_holds_more_than_the_voters(uint node, long last, uint toBeNamed)
     {
         Add(4, 1);
         for (uint voter = 1; voter <= 3; voter++) Add(voter, 5);
@@ -27,7 +27,7 @@ public sealed class ReportedLogsTests
     }
 
     [Fact]
-    public void Of_several_logs_that_would_be_given_up_the_longest_is_named()
+    public void The_longest_of_several_logs_that_would_be_given_up_is_named()
     {
         Add(2, 7);
         Add(3, 9);
@@ -41,7 +41,7 @@ public sealed class ReportedLogsTests
     [Theory]
     [InlineData(9, 7)]
     [InlineData(10, 0)]
-    public void A_log_is_given_up_after_ten_unanswered_questions(int questions, long kept)
+    public void A_log_is_given_up_after_ten_requests_without_a_response(int questions, long kept)
     {
         Add(2, 7);
         Ask(questions);
@@ -50,7 +50,7 @@ public sealed class ReportedLogsTests
     }
 
     [Fact]
-    public void A_damaged_log_that_has_grown_counts_for_what_it_holds_now()
+    public void A_corrupt_log_that_has_grown_counts_with_its_current_length()
     {
         Add(2, 5);
         Add(2, 7, RecoveryReason.Damaged);
@@ -58,7 +58,7 @@ public sealed class ReportedLogsTests
     }
 
     [Fact]
-    public void A_leader_makes_void_what_was_reported_and_how_long_members_were_silent()
+    public void Contact_with_a_leader_clears_the_reports_and_how_long_members_were_silent()
     {
         Ask(10);
         Add(2, 7);
@@ -83,7 +83,7 @@ public sealed class ReportedLogsTests
     [InlineData(RecoveryReason.None, RecoveryReason.None, new uint[0])]
     [InlineData(RecoveryReason.Damaged, RecoveryReason.None, new uint[] { 3 })]
     [InlineData(RecoveryReason.Damaged, RecoveryReason.Damaged, new uint[] { 3, 4 })]
-    public void Silent_voters_are_missed_if_the_others_are_no_quorum_and_learners_if_a_majority_is_lost(RecoveryReason n1, RecoveryReason n2, uint[] missed)
+    public void Silent_voters_are_missing_if_the_others_are_not_a_quorum_and_learners_if_a_majority_is_lost(RecoveryReason n1, RecoveryReason n2, uint[] missed)
     {
         Ask(10);
         Add(1, 5, n1);

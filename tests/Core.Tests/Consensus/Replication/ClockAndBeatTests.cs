@@ -19,7 +19,7 @@ public sealed class ClockAndBeatTests
     }
 
     [Fact]
-    public void A_heartbeat_that_is_a_whole_interval_late_is_not_followed_by_another_at_once()
+    public void A_heartbeat_that_is_a_full_interval_late_is_not_immediately_followed_by_another()
     {
         var timer = new HeartbeatTimer(Ms(100), electedAt: TimeSpan.Zero);
         timer.Advance(Ms(200));

@@ -32,7 +32,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void A_quorum_that_holds_more_than_the_leader_is_noticed() =>
+    public void A_quorum_that_holds_more_than_the_leader_is_detected() =>
         Assert.Throws<InvariantViolationException>(() => _commitment.TryAdvance(reached: 3, term: 1, LogOf(1, 1)));
 
     [Fact]

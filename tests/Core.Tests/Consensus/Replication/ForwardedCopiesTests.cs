@@ -18,7 +18,7 @@ public sealed class ForwardedCopiesTests
     [InlineData(2, 1UL << 32, 1, nameof(ForwardedCopy.First))]
     [InlineData(3, 5, 1, nameof(ForwardedCopy.First))]
     [InlineData(2, 5, 2, nameof(ForwardedCopy.First))]
-    public void A_copy_is_judged_by_what_was_refused_and_seen_of_its_sender_range_and_term(uint from, ulong id, long term, string expected)
+    public void A_copy_is_classified_by_what_was_rejected_and_seen_for_its_sender_range_and_term(uint from, ulong id, long term, string expected)
     {
         Assert.True(_copies.TryBarFirst(N2, 5, 1));
         _copies.Note(N2, 7, 1);
@@ -34,7 +34,7 @@ public sealed class ForwardedCopiesTests
     }
 
     [Fact]
-    public void A_refusal_by_the_log_is_certain_only_for_the_last_copy_and_bars_further_ones()
+    public void A_rejection_by_the_log_is_certain_only_for_the_last_copy_and_bars_further_ones()
     {
         var follower = new NodeId(2);
         _copies.Note(follower, 5, term: 1);

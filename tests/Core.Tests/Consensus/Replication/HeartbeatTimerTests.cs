@@ -8,7 +8,7 @@ public sealed class HeartbeatTimerTests
 
     /// <summary>BUGS V6.</summary>
     [Fact]
-    public void Late_passes_do_not_push_the_beat_back()
+    public void Late_passes_do_not_shift_the_heartbeat_schedule()
     {
         _timer.Advance(At(130));
         Assert.Equal(At(200), _timer.Deadline);
@@ -17,7 +17,7 @@ public sealed class HeartbeatTimerTests
     }
 
     [Fact]
-    public void After_a_long_pause_there_is_one_beat_and_not_all_that_were_missed()
+    public void After_a_long_pause_there_is_one_heartbeat_and_not_all_that_were_missed()
     {
         _timer.Advance(At(1234));
         Assert.Equal(At(1334), _timer.Deadline);

@@ -8,7 +8,7 @@ public sealed class LeaderMatchTests
     private readonly LeaderMatch _match = new();
 
     [Fact]
-    public void What_was_compared_once_stays_compared_within_a_term()
+    public void The_match_index_never_decreases_within_a_term()
     {
         _match.Advance(term: 2, index: 7);
         _match.Advance(term: 2, index: 5);
@@ -16,7 +16,7 @@ public sealed class LeaderMatchTests
     }
 
     [Fact]
-    public void Of_the_next_leaders_log_nothing_is_known()
+    public void The_match_index_starts_at_zero_in_a_new_term()
     {
         _match.Advance(term: 2, index: 7);
         Assert.Equal(0, _match.IndexIn(3));
@@ -25,7 +25,7 @@ public sealed class LeaderMatchTests
     }
 
     [Fact]
-    public void A_match_beyond_the_log_is_noticed()
+    public void A_match_beyond_the_log_is_detected()
     {
         _match.Advance(term: 2, index: 7);
         _match.CheckInvariants(term: 2, lastIndex: 7);

@@ -41,7 +41,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(ReplicationState.Probe)]
     [InlineData(ReplicationState.Replicate)]
-    public void A_new_life_is_probed_from_the_end_of_the_log(ReplicationState state)
+    public void A_new_incarnation_is_probed_from_the_end_of_the_log(ReplicationState state)
     {
         PeerProgress peer = In(state);
         peer.CommitSent = 4;
@@ -51,7 +51,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_new_life_goes_on_with_its_snapshot()
+    public void A_new_incarnation_continues_its_snapshot_transfer()
     {
         PeerProgress peer = In(ReplicationState.Snapshot);
         peer.BeginLife(31);
@@ -76,7 +76,7 @@ public sealed class PeerProgressTests
     [InlineData(4, false)]
     [InlineData(5, true)]
     [InlineData(-5, true)]
-    public void After_a_fork_only_acknowledgements_of_later_rounds_are_believed(long round, bool isBelieved)
+    public void After_a_fork_only_acknowledgements_of_later_rounds_are_trusted(long round, bool isBelieved)
     {
         PeerProgress peer = In(ReplicationState.Replicate);
         peer.OnForked(31, round: 4);
@@ -88,7 +88,7 @@ public sealed class PeerProgressTests
     [InlineData(6, 10, false, false)]
     [InlineData(0, 9, false, false)]
     [InlineData(0, 10, true, true)]
-    public void A_recovering_peer_is_believed_in_that_recovery_or_when_it_has_reached_the_target(ulong recovery, long match, bool isBelieved, bool counts)
+    public void A_recovering_peer_is_trusted_in_that_recovery_or_when_it_has_reached_the_target(ulong recovery, long match, bool isBelieved, bool counts)
     {
         PeerProgress peer = In(ReplicationState.Replicate);
         peer.BeginRecovery(Recovering, 11, Ms(5));
@@ -110,7 +110,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(99, false)]
     [InlineData(100, true)]
-    public void A_probe_may_be_sent_again_when_it_has_had_its_time(int ms, bool mayBeSent)
+    public void A_probe_may_be_sent_again_after_its_timeout(int ms, bool mayBeSent)
     {
         PeerProgress peer = In(ReplicationState.Probe);
         peer.RetryProbe(Ms(1 + ms), Ms(100));
@@ -118,7 +118,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void Pipelining_begins_behind_what_the_answer_to_a_probe_has_matched()
+    public void Pipelining_begins_after_the_index_that_a_probe_has_matched()
     {
         PeerProgress peer = In(ReplicationState.Probe);
         peer.OnAccepted(4, firstIndex: 1);
@@ -128,7 +128,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(19, ReplicationState.Snapshot)]
     [InlineData(20, ReplicationState.Replicate)]
-    public void A_transfer_ends_when_the_log_can_go_on_from_what_is_acknowledged(long match, ReplicationState state)
+    public void A_transfer_ends_when_the_log_can_continue_from_the_acknowledged_index(long match, ReplicationState state)
     {
         PeerProgress peer = In(ReplicationState.Snapshot);
         Assert.Equal(0, peer.Inflight.Count);
@@ -151,7 +151,7 @@ public sealed class PeerProgressTests
     [InlineData(8, 6, 7)]
     [InlineData(8, 8, 8)]
     [InlineData(8, 2, 6)]
-    public void A_refusal_ends_pipelining_between_the_match_and_the_refused_position(long refused, long agreeAt, long next)
+    public void A_rejection_ends_pipelining_and_probes_between_the_match_and_the_rejected_position(long refused, long agreeAt, long next)
     {
         PeerProgress peer = In(ReplicationState.Replicate);
         Assert.True(peer.OnRejected(refused, agreeAt));
@@ -162,10 +162,10 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Probe, 9)]
     [InlineData(ReplicationState.Replicate, 5)]
     [InlineData(ReplicationState.Snapshot, 10)]
-    public void A_late_refusal_is_no_news(ReplicationState state, long refused) => Assert.False(In(state).OnRejected(refused, 0));
+    public void A_late_rejection_is_ignored(ReplicationState state, long refused) => Assert.False(In(state).OnRejected(refused, 0));
 
     [Fact]
-    public void A_new_peer_answers_for_itself_from_the_next_round_on_and_is_what_the_members_say()
+    public void A_new_peer_counts_from_the_next_round_and_takes_its_attributes_from_the_membership()
     {
         var tracker = new ProgressTracker(N1, new RaftOptions());
         tracker.Update(MembersOf("1 2 w3", areNamed: true), 1, 1, round: 4, keepsDeparted: true, Ms(1));

@@ -37,7 +37,7 @@ public sealed class ProgressTrackerTests
 
     /// <summary>Paper §5.3: a majority, the leader included.</summary>
     [Fact]
-    public void A_quorum_has_reached_what_the_middle_one_of_three_has()
+    public void The_quorum_match_of_three_nodes_is_the_median()
     {
         var members = new Membership(Self, Second, Third);
         _progress.Find(Second)!.OnAccepted(match: 7, firstIndex: 1);
@@ -48,7 +48,7 @@ public sealed class ProgressTrackerTests
     }
 
     [Fact]
-    public void A_member_that_has_left_is_told_so_and_then_forgotten()
+    public void A_member_that_has_left_is_notified_and_then_forgotten()
     {
         var members = new Membership(Self, Second);
         Update(members, index: 10, isLeader: true);
@@ -72,14 +72,14 @@ public sealed class ProgressTrackerTests
     }
 
     [Fact]
-    public void A_follower_owes_nothing_to_members_that_have_left()
+    public void A_follower_forgets_departed_members_immediately()
     {
         Update(new Membership(Self, Second), index: 10, isLeader: false);
         Assert.Equal([Second], Ids());
     }
 
     [Fact]
-    public void A_node_that_comes_back_under_its_number_is_another_one()
+    public void A_node_that_rejoins_with_the_same_id_starts_without_progress()
     {
         _progress.Find(Third)!.OnAccepted(match: 7, firstIndex: 1);
         Update(new Membership(Self, Second), index: 9, isLeader: true);
@@ -88,7 +88,7 @@ public sealed class ProgressTrackerTests
     }
 
     [Fact]
-    public void A_peer_that_neither_is_a_member_nor_has_left_is_noticed() =>
+    public void A_peer_that_neither_is_a_member_nor_has_left_is_detected() =>
         Assert.Throws<InvariantViolationException>(() => _progress.CheckInvariants(new Membership(Self, Second), lastIndex: 10));
 
     private void Update(Membership membership, long index = 0, bool isLeader = false) =>

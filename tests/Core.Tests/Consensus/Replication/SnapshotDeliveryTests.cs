@@ -23,7 +23,7 @@ public sealed class SnapshotDeliveryTests
     }
 
     [Fact]
-    public void The_leader_keeps_its_log_for_a_peer_until_that_has_the_state_and_the_entries_behind_it()
+    public void The_leader_keeps_its_log_for_a_peer_until_the_peer_has_the_state_and_the_entries_after_it()
     {
         Assert.Equal((PeerStage.ReceivingSnapshot, new SyncPin(9, IsAdvancing: true)), (_peer.Stage, _peer.Pin));
         _peer.OnBytesConfirmed(1000, Ms(10));
@@ -74,7 +74,7 @@ public sealed class SnapshotDeliveryTests
     [InlineData(674, 100)]
     [InlineData(675, 1000)]
     [InlineData(900, 1000)]
-    public void A_stalled_transfer_is_renewed_sooner_if_the_store_has_lost_an_eighth_of_the_whole_state(long storeBytes, int patienceMs)
+    public void A_stalled_transfer_is_renewed_sooner_if_the_store_has_lost_an_eighth_of_the_entire_state(long storeBytes, int patienceMs)
     {
         Assert.Equal(0, Pass(patienceMs, storeBytes));
         Assert.Equal(CommitIndex, Pass(patienceMs + 1, storeBytes));
@@ -96,7 +96,7 @@ public sealed class SnapshotDeliveryTests
     }
 
     [Fact]
-    public void A_peer_that_was_silent_goes_on_where_it_stopped()
+    public void A_peer_that_was_silent_resumes_where_it_stopped()
     {
         Pass(5000, isAnswering: false);
         Assert.Equal(0, Pass(5001));

@@ -12,7 +12,7 @@ public sealed class SnapshotSenderTests
     private readonly SnapshotTransfer _transfer = new(new SnapshotId(new LogPosition(1, 50), Bytes: 42, 1));
 
     [Fact]
-    public void The_peer_is_asked_first_and_nothing_more_is_read_until_it_answers()
+    public void The_peer_is_asked_first_and_nothing_more_is_read_until_it_responds()
     {
         var sender = new SnapshotSender(Policy);
         Assert.Equal([(0, 0)], Read(sender, At(0)));
@@ -31,7 +31,7 @@ public sealed class SnapshotSenderTests
     }
 
     [Fact]
-    public void A_limit_of_bytes_a_second_spreads_the_parts()
+    public void A_rate_limit_spreads_the_parts_over_time()
     {
         var sender = new SnapshotSender(Policy with { BytesPerSecondMax = 1000 });
         Read(sender, At(0));
@@ -43,7 +43,7 @@ public sealed class SnapshotSenderTests
     }
 
     [Fact]
-    public void A_disk_that_reads_nothing_is_noticed_since_it_last_did()
+    public void A_hanging_read_is_timed_from_the_last_progress_of_the_disk()
     {
         var sender = new SnapshotSender(Policy);
         Assert.Null(sender.ReadingSince);

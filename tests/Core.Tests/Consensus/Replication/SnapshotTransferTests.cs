@@ -15,7 +15,7 @@ public sealed class SnapshotTransferTests
     public SnapshotTransferTests() => _transfer.OnAsked(Ms(1000));
 
     [Fact]
-    public void The_same_news_again_repeats_what_is_on_its_way_once()
+    public void A_repeated_progress_report_resends_the_bytes_in_flight_once()
     {
         Send(confirmed: 100, bytes: 200);
         _transfer.OnProgress(100, Ms(1000));
@@ -26,7 +26,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void The_same_news_with_nothing_on_its_way_does_not_use_up_the_repetition()
+    public void A_repeated_progress_report_with_nothing_in_flight_does_not_use_up_the_resend()
     {
         _transfer.OnProgress(100, Ms(1000));
         Send(confirmed: 100, bytes: 200);
@@ -38,7 +38,7 @@ public sealed class SnapshotTransferTests
     [InlineData(50, 100, 300)]
     [InlineData(200, 200, 300)]
     [InlineData(400, 400, 400)]
-    public void News_that_was_not_asked_for_only_moves_a_transfer_on(long news, long confirmed, long next)
+    public void An_unsolicited_progress_report_only_moves_a_transfer_forward(long news, long confirmed, long next)
     {
         Send(confirmed: 100, bytes: 200);
         _transfer.OnProgress(news, Ms(1000));
@@ -49,7 +49,7 @@ public sealed class SnapshotTransferTests
     [InlineData(50, 50)]
     [InlineData(100, 100)]
     [InlineData(200, 300)]
-    public void After_a_question_bytes_are_sent_again_only_if_the_peer_has_not_got_further(long report, long next)
+    public void After_a_progress_request_bytes_are_resent_only_if_the_peer_has_not_advanced(long report, long next)
     {
         Send(confirmed: 100, bytes: 200);
         AssertAsksAt(1100);
@@ -58,7 +58,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void Repeated_bytes_that_are_lost_too_are_sent_again_after_the_next_question()
+    public void Resent_bytes_that_are_lost_too_are_sent_again_after_the_next_progress_request()
     {
         Send(confirmed: 100, bytes: 200);
         Send(confirmed: 100, bytes: 200);
@@ -68,7 +68,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void A_peer_that_has_all_bytes_makes_progress_by_its_own_reports_and_not_by_answers()
+    public void A_peer_that_has_all_bytes_makes_progress_by_its_own_reports_and_not_by_responses()
     {
         _transfer.OnProgress(1000, Ms(1000));
         AssertAsksAt(1100);
@@ -79,7 +79,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void Each_question_without_news_doubles_the_wait_up_to_sixteen_times()
+    public void Each_progress_request_without_progress_doubles_the_wait_up_to_sixteen_times()
     {
         foreach (int ms in (int[])[1100, 1300, 1700, 2500, 4100, 5700]) AssertAsksAt(ms);
     }
@@ -87,7 +87,7 @@ public sealed class SnapshotTransferTests
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public void The_wait_is_short_again_after_the_first_answer(long answer)
+    public void The_wait_is_short_again_after_the_first_response(long answer)
     {
         AssertAsksAt(1100);
         _transfer.OnProgress(answer, Ms(1150));
@@ -95,7 +95,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void Old_news_does_not_put_off_the_question()
+    public void A_repeated_progress_report_does_not_delay_the_next_progress_request()
     {
         _transfer.OnProgress(100, Ms(1000));
         _transfer.OnProgress(100, Ms(1050));
@@ -103,7 +103,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void The_wait_does_not_grow_while_the_question_has_not_left()
+    public void The_wait_does_not_grow_until_the_progress_request_has_been_sent()
     {
         _transfer.AskIfSilent(Ms(1100), Patience);
         _transfer.AskIfSilent(Ms(2000), Patience);
@@ -112,7 +112,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void A_read_of_an_earlier_life_does_not_hide_that_the_next_one_hangs()
+    public void A_read_of_an_earlier_incarnation_does_not_hide_that_the_next_read_hangs()
     {
         var sender = new SnapshotSender(new SnapshotPolicy());
         sender.EndRead(Ms(1));

@@ -28,7 +28,7 @@ public sealed class ThinLinkTests
     [InlineData(0.05)]
     [InlineData(1)]
     [InlineData(5)]
-    public void Repeats_end_when_the_losses_do(double megabits)
+    public void Retransmissions_end_when_the_losses_do(double megabits)
     {
         Outcome outcome = Transfer(megabits, isLost: number => number is 20 or 21 or 25);
         Assert.InRange(outcome.SentBytes, StateBytes + 1, 1.2 * StateBytes);

@@ -95,7 +95,7 @@ public sealed class WitnessRoleTests
     [InlineData("1w 2 3", "1 2 3", false, true)]
     [InlineData("1wx 2 3", "1 2 3", false, false)]
     [InlineData("1 2 3", "1 2 3", true, true)]
-    public void Entries_without_data_are_taken_by_a_witness_of_its_file_of_its_log_on_this_directory_or_of_before(
+    public void Entries_without_data_are_accepted_if_the_file_the_log_for_this_directory_or_earlier_entries_make_the_node_a_witness(
         string members, string listed, bool lackedData, bool isTaken)
     {
         var n1 = new ScriptedRaft(members, listed, log: [Noop(1, 1) with { Kind = lackedData ? EntryKind.Omitted : EntryKind.Noop }]);
@@ -108,7 +108,7 @@ public sealed class WitnessRoleTests
     }
 
     [Fact]
-    public void A_witness_is_sent_a_whole_snapshot_of_the_committed_position_and_members_from_memory()
+    public void A_witness_is_sent_a_complete_snapshot_of_the_committed_position_and_members_from_memory()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3w", snapshot: new LogPosition(1, 5)).Elect();
         n1.Acknowledge(2);

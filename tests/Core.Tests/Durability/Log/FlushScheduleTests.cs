@@ -16,7 +16,7 @@ public sealed class FlushScheduleTests
     [InlineData("Noop", false)]
     [InlineData("cut", false)]
     [InlineData("drop", false)]
-    public void A_promise_is_synced_before_it_is_acknowledged_whatever_is_written_behind_it(string part, bool isPromise)
+    public void A_promise_is_synced_before_it_is_acknowledged_whatever_is_written_after_it(string part, bool isPromise)
     {
         _schedule.OnWritten(Batches.Only(part), Second);
         Assert.Equal(isPromise, _schedule.MustSyncFirst);
@@ -47,7 +47,7 @@ public sealed class FlushScheduleTests
     }
 
     [Fact]
-    public void A_sync_leaves_nothing_of_what_was_written_before_it()
+    public void A_sync_resets_the_schedule()
     {
         _schedule.OnWritten(Batches.Only("vote").With(1, 5), Second);
         _schedule.OnSynced();
@@ -59,7 +59,7 @@ public sealed class FlushScheduleTests
     }
 
     [Fact]
-    public void Disk_first_every_write_is_synced_at_once_and_nothing_else_is()
+    public void In_disk_first_mode_a_sync_is_due_immediately_after_every_write_and_not_otherwise()
     {
         var schedule = new FlushSchedule(null);
         Assert.Equal((false, false), (schedule.MustSyncFirst, schedule.IsDue(Second)));

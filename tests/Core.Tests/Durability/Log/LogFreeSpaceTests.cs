@@ -17,7 +17,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData("Command", 1400, true)]
     [InlineData("Command", 1399, false)]
     [InlineData("Noop", 0, true)]
-    public void A_command_leaves_the_snapshot_its_room_and_half_of_the_margin(string part, long free, bool isAdmitted)
+    public void A_command_must_leave_the_space_for_the_snapshot_and_half_of_the_margin_free(string part, long free, bool isAdmitted)
     {
         _log.Room = free;
         Add();
@@ -28,7 +28,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2200, 50, false, 50)]
     [InlineData(2199, 0, true, 0)]
     [InlineData(2199, 1, false, 0)]
-    public void Room_is_short_within_the_margin_unless_the_log_can_give_some_back(long free, long heldBack, bool isShort, long heldBackAfter)
+    public void The_log_is_full_within_the_margin_unless_it_can_release_some_space(long free, long heldBack, bool isShort, long heldBackAfter)
     {
         (_log.Room, _log.RoomHeldBack) = (free, heldBack);
         Add();
@@ -36,7 +36,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     }
 
     [Fact]
-    public void Where_no_snapshot_needs_room_the_device_is_not_asked()
+    public void Free_space_is_not_measured_if_no_snapshot_needs_any()
     {
         _log.Room = 0;
         Assert.Equal((true, false, 0), (_room.Admits(Command, 300), _room.IsFull, _log.Looks));
@@ -48,7 +48,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2499, 100, false, 1)]
     [InlineData(2499, 100, true, 0)]
     [InlineData(1500, 0, false, 0)]
-    public void Within_twice_what_is_kept_free_the_device_is_asked_after_each_write(long free, long written, bool isBesideSnapshot, int looks)
+    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isBesideSnapshot, int looks)
     {
         Look(free, isBesideSnapshot);
         if (written > 0) Write(written);
@@ -59,7 +59,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [Theory]
     [InlineData(100, true)]
     [InlineData(101, false)]
-    public void Beside_a_snapshot_only_what_the_log_has_written_counts(long written, bool isAdmitted)
+    public void During_a_snapshot_only_the_logs_own_writes_count(long written, bool isAdmitted)
     {
         Look(1500, isBesideSnapshot: true);
         _log.Room = 0;
@@ -72,7 +72,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, true, 0)]
     [InlineData(false, false, 0)]
     [InlineData(false, true, 0)]
-    public void The_device_is_asked_once_when_a_snapshot_has_ended(bool wasBeside, bool isBeside, int looks)
+    public void Free_space_is_measured_once_when_a_snapshot_has_ended(bool wasBeside, bool isBeside, int looks)
     {
         Look(9000, wasBeside);
         Add(isBeside);
@@ -86,7 +86,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(499, false, 0)]
     [InlineData(500, false, 1)]
     [InlineData(500, true, 0)]
-    public void A_look_is_due_once_after_so_many_bytes(long written, bool isBesideSnapshot, int looks)
+    public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isBesideSnapshot, int looks)
     {
         Add(isBesideSnapshot);
         _room.MeasureIfNeeded();
@@ -101,7 +101,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, 100, 5000)]
     [InlineData(true, 4900, 5000)]
     [InlineData(true, 4901, 4901)]
-    public void Beside_a_snapshot_a_later_look_counts_only_if_it_finds_more_than_expected(bool isBesideSnapshot, long found, long counted)
+    public void During_a_snapshot_a_later_measurement_counts_only_if_it_finds_more_than_expected(bool isBesideSnapshot, long found, long counted)
     {
         Look(5000, isBesideSnapshot);
         Write(100);

@@ -22,12 +22,12 @@ public sealed class LogPartsTests
     }
 
     [Fact]
-    public void The_cut_goes_with_the_first_entries_and_the_end_of_the_recovery_with_the_last() => Assert.Equal(
+    public void The_truncation_goes_with_the_first_entries_and_the_end_of_the_recovery_with_the_last() => Assert.Equal(
         ["200: drop 2, term 3, cut 20, anew behind 19, 20..21", "200: 22..23", "100: 24..24, recovered, committed 21"],
         Split(Everything().With(20, count: 5)));
 
     [Fact]
-    public void The_fills_come_first_and_the_last_of_them_ends_the_recovery() => Assert.Equal(
+    public void Repaired_entries_come_first_and_the_last_of_them_ends_the_recovery() => Assert.Equal(
         [
             "200: drop 2, term 3, fill 5..6, through 25", "100: fill 7..7, recovered, through 25, closes the gap", "200: cut 20, anew behind 19, 20..21",
             "100: 22..22, committed 21",
@@ -35,7 +35,7 @@ public sealed class LogPartsTests
         Split(Everything().WithFills(5, count: 3).With(20, count: 3)));
 
     [Fact]
-    public void Without_entries_the_last_fills_carry_the_cut_and_what_is_committed() => Assert.Equal(
+    public void Without_new_entries_the_last_repaired_entries_carry_the_truncation_and_the_commit_index() => Assert.Equal(
         [
             "200: drop 2, term 3, fill 5..6, through 25", "200: fill 7..8, through 25",
             "100: fill 9..9, cut 20, anew behind 19, recovered, through 25, committed 21",
@@ -51,7 +51,7 @@ public sealed class LogPartsTests
     [InlineData(true, 1, 3)]
     [InlineData(true, 2, 1)]
     [InlineData(false, 1, 1)]
-    public void Only_the_same_batch_under_the_same_ticket_goes_on_where_it_was(bool isSame, long ticket, long next)
+    public void Only_the_same_batch_with_the_same_ticket_resumes_where_it_stopped(bool isSame, long ticket, long next)
     {
         PersistBatch batch = new PersistBatch { Ticket = 1 }.With(1, count: 5);
         _parts.Begin(batch, 200);
@@ -63,7 +63,7 @@ public sealed class LogPartsTests
     }
 
     [Fact]
-    public void Nothing_stays_of_a_batch_that_is_forgotten()
+    public void Nothing_remains_of_a_forgotten_batch()
     {
         _parts.Begin(new PersistBatch().WithFills(1).With(5, count: 2), 200);
         Assert.True(_parts.ClosesGap);

@@ -18,11 +18,11 @@ public sealed class LogWorkOvertakingTests : IDisposable
     [InlineData(5, "cut 5 | cut 5 | sync")]
     [InlineData(6, "cut 6 | cut 6 | sync")]
     [InlineData(7, "")]
-    public void A_cut_overtakes_only_batches_of_which_it_leaves_nothing(long from, string calls) =>
+    public void A_truncation_overtakes_only_batches_that_it_removes_entirely(long from, string calls) =>
         Assert.Equal(calls, Step(Stuck(), new PersistBatch { TruncateFrom = from }));
 
     [Fact]
-    public void The_furthest_cut_overtakes_with_the_newest_vote_that_precedes_it()
+    public void The_furthest_truncation_overtakes_with_the_newest_vote_that_precedes_it()
     {
         string calls = Step(
             new PersistBatch { HardState = new HardState(2, default) }.With(6, size: TooLong),
@@ -33,14 +33,14 @@ public sealed class LogWorkOvertakingTests : IDisposable
     }
 
     [Fact]
-    public void No_cut_overtakes_a_fill() => Assert.Equal("", Step(Stuck(), new PersistBatch().WithFills(3), new PersistBatch { TruncateFrom = 1 }));
+    public void No_truncation_overtakes_a_repair() => Assert.Equal("", Step(Stuck(), new PersistBatch().WithFills(3), new PersistBatch { TruncateFrom = 1 }));
 
     [Fact]
-    public void No_cut_overtakes_the_end_of_a_recovery() =>
+    public void No_truncation_overtakes_the_end_of_a_recovery() =>
         Assert.Equal("", Step(Stuck(), new PersistBatch { Recovery = RecoveryReason.None }, new PersistBatch { TruncateFrom = 1 }));
 
     [Fact]
-    public void A_cut_that_finds_no_room_either_leaves_every_batch_waiting()
+    public void A_truncation_that_also_finds_no_free_space_leaves_every_batch_waiting()
     {
         _log.RefusesCuts = true;
         Assert.Equal("", Step(Stuck(), new PersistBatch { TruncateFrom = 1 }));
@@ -51,21 +51,21 @@ public sealed class LogWorkOvertakingTests : IDisposable
     [InlineData(6, "drop 5 | drop 5, cut 6 | cut 6 | sync")]
     [InlineData(5, "drop 5 | drop 5, cut 5 | cut 5 | sync")]
     [InlineData(4, "drop 5 | cut 4 | cut 4 | sync")]
-    public void A_cut_takes_along_the_drop_of_a_batch_that_it_overtakes_unless_that_is_beyond_it(long from, string calls) =>
+    public void A_truncation_includes_the_drop_of_a_batch_that_it_overtakes_unless_the_drop_is_beyond_it(long from, string calls) =>
         Assert.Equal(calls, Step(Stuck(), new PersistBatch { DropBefore = 5 }, new PersistBatch { TruncateFrom = from }));
 
     [Theory]
     [InlineData(6, "drop 6")]
     [InlineData(7, "drop 6 | cut 6 | drop 7 | sync")]
-    public void The_cut_of_the_first_batch_goes_ahead_only_to_let_a_drop_go_further(long drop, string calls) =>
+    public void The_truncation_of_the_first_batch_is_written_early_only_to_let_a_drop_go_further(long drop, string calls) =>
         Assert.Equal(calls, Step(new PersistBatch { TruncateFrom = 6 }.With(31, size: TooLong), new PersistBatch { DropBefore = drop }));
 
     [Fact]
-    public void A_drop_overtakes_no_fill_of_what_it_drops() =>
+    public void A_drop_overtakes_no_repair_of_the_entries_that_it_drops() =>
         Assert.Equal("drop 3", Step(new PersistBatch().WithFills(3).With(6, size: TooLong), new PersistBatch { DropBefore = 9 }));
 
     [Fact]
-    public void The_furthest_drop_overtakes_and_the_room_that_it_makes_is_known_at_once()
+    public void The_furthest_drop_overtakes_and_the_space_that_it_frees_is_known_immediately()
     {
         _log.RoomOfDrop = 100;
         Assert.Equal("drop 5", Step(Stuck(), new PersistBatch { DropBefore = 5 }, new PersistBatch { DropBefore = 3 }));
@@ -73,7 +73,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_that_is_refused_has_dropped_nothing()
+    public void A_rejected_drop_has_dropped_nothing()
     {
         _log.RefusesDrops = true;
         Assert.Equal("", Step(Stuck(), new PersistBatch { DropBefore = 5 }));
@@ -81,7 +81,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_that_makes_no_room_does_not_hasten_the_next_attempt()
+    public void A_batch_that_frees_no_space_does_not_bring_the_next_attempt_forward()
     {
         Step(Stuck());
         _work.Add(new PersistBatch { Ticket = 2 }.With(7));

@@ -15,7 +15,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     private readonly RoomyLog _log = new() { Room = 10_000 };
 
     [Fact]
-    public void Options_out_of_range_are_refused()
+    public void Options_out_of_range_are_rejected()
     {
         LogWorkOptions[] wrong =
         [
@@ -39,7 +39,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     [InlineData(false, 0, 8)]
     [InlineData(false, 3, 3)]
     [InlineData(false, 20, 8)]
-    public void The_next_step_is_due_with_the_next_sync_or_the_next_look_at_a_device_with_a_limit(bool isBoundless, int flushSeconds, int? dueSeconds)
+    public void The_next_step_is_due_with_the_next_sync_or_the_next_free_space_check_of_a_device_with_a_limit(bool isBoundless, int flushSeconds, int? dueSeconds)
     {
         _log.IsBoundless = isBoundless;
         LogWork work = Written(Options with { Flush = flushSeconds == 0 ? null : new FlushLimits(5, flushSeconds * Second, 9) });
@@ -49,7 +49,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     }
 
     [Fact]
-    public void A_sync_is_due_at_once_at_the_threshold_but_not_when_the_work_is_over()
+    public void A_sync_is_due_immediately_at_the_threshold_but_not_when_the_work_is_over()
     {
         LogWork work = Written(Options with { Flush = new FlushLimits(1, Second, 9) });
         Assert.Equal((true, 1), (work.IsDue(Now), work.BufferedEntries));
@@ -67,7 +67,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     }
 
     [Fact]
-    public void A_log_becomes_full_and_has_room_again_without_a_write()
+    public void A_log_becomes_full_and_has_free_space_again_without_a_write()
     {
         LogWork work = Written(Options);
         _log.Room = 999;
@@ -85,7 +85,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     [InlineData(100, null, 10_000)]
     [InlineData(1000, null, 8900)]
     [InlineData(100, 2L, 9800)]
-    public void The_device_is_asked_again_after_a_long_write_and_after_a_drop(int size, long? drop, long free)
+    public void Free_space_is_measured_again_after_a_long_write_and_after_a_drop(int size, long? drop, long free)
     {
         LogWork work = Written(Options with { RoomLookBytes = 1000 });
         work.Add(new PersistBatch { Ticket = 2, DropBefore = drop }.With(2, size: size));
@@ -94,7 +94,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     }
 
     [Fact]
-    public void The_log_is_read_again_at_its_pace_until_the_work_stops()
+    public void The_log_is_scrubbed_at_the_configured_rate_until_the_work_stops()
     {
         Assert.False(Begin(Options).IsScrubDue(TimeSpan.MaxValue));
         LogWork work = Begin(Options with { Scrub = new ScrubLimits(BytesPerSecond: 100, 60 * Second, PieceBytes: 300) });
@@ -119,7 +119,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_end_tells_whether_its_note_found_room(bool isRefused)
+    public void Finish_returns_whether_there_was_space_for_the_final_record(bool isRefused)
     {
         LogWork work = Begin(Options);
         _log.RefusesFinish = isRefused;
@@ -129,7 +129,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     }
 
     [Fact]
-    public void A_stop_that_gives_up_writes_nothing_of_what_is_committed()
+    public void A_stop_that_gives_up_does_not_write_the_commit_index()
     {
         LogWork work = Begin(Options);
         work.Add(new PersistBatch { Ticket = 1 }.With(1, size: 20_000));

@@ -14,7 +14,7 @@ public sealed class LogWorkTests : IDisposable
     private TimeSpan _now = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void What_has_gathered_shares_one_sync_and_the_last_ticket()
+    public void Queued_batches_share_one_sync_and_the_last_ticket()
     {
         LogWork work = Begin();
         for (int i = 1; i <= 3; i++) work.Add(Entries(i, first: i, count: 1));
@@ -25,7 +25,7 @@ public sealed class LogWorkTests : IDisposable
 
     /// <summary>A node that rejects commands for lack of space writes nothing, so it would otherwise never learn of the change.</summary>
     [Fact]
-    public void Room_that_others_make_or_take_is_noticed_without_a_write()
+    public void Space_that_others_free_or_use_is_detected_without_a_write()
     {
         LogWork work = Begin(margin: 100);
         work.Add(Entries(1, first: 1, count: 1));
@@ -43,7 +43,7 @@ public sealed class LogWorkTests : IDisposable
 
     /// <summary>The space that the snapshot has used comes out of the space that is reserved for it.</summary>
     [Fact]
-    public void A_snapshot_under_way_does_not_make_the_log_full()
+    public void A_snapshot_in_progress_does_not_make_the_log_full()
     {
         _log.Room = 150;
         LogWork work = Begin(margin: 10);
@@ -60,7 +60,7 @@ public sealed class LogWorkTests : IDisposable
     [Theory]
     [InlineData(true, 5000)]
     [InlineData(false, 1000)]
-    public void Free_room_is_looked_at_after_so_many_bytes_unless_a_snapshot_is_taking_its_share(bool isBesideSnapshot, long expected)
+    public void Free_space_is_measured_after_the_configured_number_of_bytes_unless_a_snapshot_is_being_written(bool isBesideSnapshot, long expected)
     {
         var room = new LogFreeSpace(_log, new LogWorkOptions { RoomLookBytes = 100 });
         _log.Room = 5000;
@@ -73,7 +73,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_group_has_a_limit_of_bytes_and_the_rest_is_due_at_once()
+    public void A_group_has_a_byte_limit_and_the_rest_is_due_immediately()
     {
         LogWork work = Begin(bytesMax: 300);
         for (int i = 1; i <= 3; i++) work.Add(Entries(i, first: i, count: 1, bytes: 200));
@@ -91,7 +91,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_without_room_is_tried_again_after_a_while_and_nothing_behind_it_is_written()
+    public void A_batch_that_does_not_fit_is_retried_after_a_while_and_nothing_after_it_is_written()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 1, count: 1));
@@ -110,7 +110,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_overtakes_what_waits_for_room_as_soon_as_it_comes()
+    public void A_drop_immediately_overtakes_batches_that_wait_for_free_space()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 10, count: 1, bytes: 1000));
@@ -124,7 +124,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_overtakes_no_more_than_what_waiting_batches_leave_alone()
+    public void A_drop_overtakes_only_up_to_the_first_entry_that_a_waiting_batch_changes()
     {
         LogWork work = Begin();
         PersistBatch cut = Entries(1, first: 6, count: 15, bytes: 1000);
@@ -139,7 +139,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void What_a_later_batch_cuts_is_not_written_when_room_is_short()
+    public void Entries_that_a_later_batch_truncates_are_not_written_when_space_is_low()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 6, count: 1, bytes: 1000));
@@ -156,7 +156,7 @@ public sealed class LogWorkTests : IDisposable
 
     /// <summary>A received snapshot has replaced the log, which ended the node's recovery (seed 94393).</summary>
     [Fact]
-    public void A_cut_that_ends_a_recovery_makes_room_too()
+    public void A_truncation_that_ends_a_recovery_frees_space_too()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 4, count: 2, bytes: 100));
@@ -170,7 +170,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_drop_that_finds_no_room_either_is_not_tried_in_a_circle()
+    public void A_drop_that_also_finds_no_free_space_is_not_retried_in_a_loop()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 10, count: 1, bytes: 1000));
@@ -186,7 +186,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void Commands_leave_the_next_snapshot_its_room_and_what_the_cluster_needs_to_get_on_does_not_wait()
+    public void Commands_leave_free_space_for_the_next_snapshot_and_entries_that_the_cluster_needs_for_progress_do_not_wait()
     {
         LogWork work = Begin(margin: 400);
         _log.Room = 10_000;
@@ -216,7 +216,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_stop_writes_what_waits_and_then_it_is_over()
+    public void A_stop_writes_the_waiting_batches_and_then_ends()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 1, count: 1));
@@ -230,7 +230,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_stop_gives_up_at_the_first_batch_that_finds_no_room()
+    public void A_stop_gives_up_at_the_first_batch_that_does_not_fit()
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 1, count: 1, bytes: 1000));
@@ -247,7 +247,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void What_was_acknowledged_first_is_synced_by_the_next_step()
+    public void Entries_that_were_acknowledged_before_a_sync_are_synced_by_the_next_step()
     {
         LogWork work = Begin(flush: new FlushLimits(Threshold: 3, TimeSpan.FromSeconds(1), BufferedEntriesMax: 100));
         work.Add(Entries(1, first: 1, count: 2));
@@ -261,7 +261,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_beyond_the_limit_of_a_write_becomes_several_and_a_prefix_of_them_is_a_prefix_of_it()
+    public void A_batch_beyond_the_write_limit_is_split_into_writes_that_keep_its_order()
     {
         LogWork work = Begin(bytesMax: 270);
         PersistBatch batch = Entries(1, first: 5, count: 5, bytes: 100);
@@ -274,7 +274,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_fill_of_a_long_gap_is_written_in_parts_and_is_durable_before_what_follows()
+    public void A_repair_of_a_long_gap_is_written_in_parts_and_is_durable_before_later_entries()
     {
         LogWork work = Begin(bytesMax: 270);
         PersistBatch batch = Entries(1, first: 20, count: 1, bytes: 100);
@@ -287,7 +287,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_large_batch_goes_on_where_it_found_no_room()
+    public void A_large_batch_resumes_where_it_ran_out_of_space()
     {
         LogWork work = Begin(bytesMax: 270);
         work.Add(Entries(1, first: 1, count: 5, bytes: 100));
@@ -302,7 +302,7 @@ public sealed class LogWorkTests : IDisposable
     /// The log is truncated so that a later drop can go further, which removes the part of the first batch that was already written.
     /// </summary>
     [Fact]
-    public void A_large_batch_begins_anew_when_the_log_is_cut_under_it()
+    public void A_large_batch_starts_again_when_the_log_is_truncated_under_it()
     {
         LogWork work = Begin(bytesMax: 270);
         PersistBatch batch = Entries(1, first: 6, count: 5, bytes: 100);
@@ -330,7 +330,7 @@ public sealed class LogWorkTests : IDisposable
 
     /// <summary>Until the last part is written, the disk may hold different entries at the committed indexes (D11).</summary>
     [Fact]
-    public void Only_the_last_part_of_a_batch_tells_what_is_committed()
+    public void Only_the_last_part_of_a_batch_carries_the_commit_index()
     {
         LogWork work = Begin(bytesMax: 300);
         PersistBatch batch = Entries(1, first: 1, count: 4, bytes: 100);
@@ -346,7 +346,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_stop_that_gives_up_does_not_tell_what_is_committed()
+    public void A_stop_that_gives_up_does_not_record_the_commit_index()
     {
         LogWork work = Begin();
         _log.Room = 10;
@@ -359,7 +359,7 @@ public sealed class LogWorkTests : IDisposable
     }
 
     [Fact]
-    public void A_log_that_is_refused_a_command_gives_back_what_it_can()
+    public void A_log_that_has_no_space_for_a_command_releases_what_it_can()
     {
         LogWork work = Begin();
         (_log.Room, _log.RoomHeldBack) = (1000, 5000);

@@ -19,7 +19,7 @@ public sealed class PersistBatchTests
     [InlineData("Command", false, true, false)]
     [InlineData("RegisterSession", false, true, false)]
     [InlineData("Membership", false, false, true)]
-    public void A_batch_tells_what_kind_of_thing_it_has(string part, bool isEmpty, bool hasCommands, bool hasMembership)
+    public void A_batch_reports_which_kinds_of_content_it_has(string part, bool isEmpty, bool hasCommands, bool hasMembership)
     {
         PersistBatch batch = Batches.Only(part);
         Assert.Equal((isEmpty, hasCommands, hasMembership), (batch.IsEmpty, batch.HasCommands, batch.HasMembership));
@@ -30,7 +30,7 @@ public sealed class PersistBatchTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void An_entry_that_does_not_follow_the_last_one_is_refused(long index) =>
+    public void An_entry_that_does_not_follow_the_last_one_is_rejected(long index) =>
         Assert.Throws<InvariantViolationException>(() => new PersistBatch().With(3).With(index));
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class PersistBatchTests
     [InlineData(6, 1, null)]
     [InlineData(5, 0, 5L)]
     [InlineData(2, 0, 2L)]
-    public void A_cut_takes_the_entries_of_the_batch_first_and_reaches_the_disk_only_if_none_is_left(long from, int left, long? onDisk)
+    public void A_truncation_removes_the_entries_of_the_batch_first_and_reaches_the_disk_only_if_none_is_left(long from, int left, long? onDisk)
     {
         PersistBatch batch = new PersistBatch().With(5, count: 3);
         batch.Truncate(from);
@@ -49,7 +49,7 @@ public sealed class PersistBatchTests
     [Theory]
     [InlineData(4, 6)]
     [InlineData(6, 4)]
-    public void Of_two_cuts_the_lower_one_counts(long first, long second)
+    public void The_lower_of_two_truncations_applies(long first, long second)
     {
         var batch = new PersistBatch();
         batch.Truncate(first);
@@ -61,7 +61,7 @@ public sealed class PersistBatchTests
     [InlineData(5, false, false)]
     [InlineData(6, false, true)]
     [InlineData(7, true, true)]
-    public void Entries_that_are_cut_call_for_neither_room_nor_a_sync(long from, bool hasCommands, bool hasMembership)
+    public void Truncated_entries_require_neither_free_space_nor_a_sync(long from, bool hasCommands, bool hasMembership)
     {
         var batch = new PersistBatch();
         batch.Add(new Entry(new LogPosition(1, 5), EntryKind.Membership, default));
@@ -71,7 +71,7 @@ public sealed class PersistBatchTests
     }
 
     [Fact]
-    public void A_batch_that_is_reset_is_as_a_new_one()
+    public void A_batch_that_is_reset_is_like_a_new_one()
     {
         var batch = new PersistBatch
         {
@@ -97,7 +97,7 @@ public sealed class PersistBatchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_batch_lets_go_of_the_payloads_that_it_no_longer_has(bool isCut)
+    public void A_batch_releases_the_payloads_that_it_no_longer_has(bool isCut)
     {
         PersistBatch batch = new PersistBatch().With(5);
         ReadOnlySpan<Entry> places = batch.Entries;

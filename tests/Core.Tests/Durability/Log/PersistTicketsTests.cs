@@ -12,7 +12,7 @@ public sealed class PersistTicketsTests
     private readonly PersistTickets _tickets = new(durableIndex: 4, First);
 
     [Fact]
-    public void A_ticket_that_comes_back_vouches_for_what_was_there_when_it_was_sealed()
+    public void A_completed_ticket_makes_durable_the_state_at_the_time_it_was_sealed()
     {
         long ticket = _tickets.Seal(7, Second, At(1));
         Assert.Equal((4, First), (_tickets.DurableIndex, _tickets.DurableHardState));
@@ -21,7 +21,7 @@ public sealed class PersistTicketsTests
     }
 
     [Fact]
-    public void One_ticket_brings_all_before_it()
+    public void Completing_a_ticket_completes_all_earlier_ones()
     {
         _tickets.Seal(5, First, At(1));
         long second = _tickets.Seal(6, First, At(2));
@@ -31,7 +31,7 @@ public sealed class PersistTicketsTests
     }
 
     [Fact]
-    public void A_write_does_not_vouch_for_what_has_replaced_it()
+    public void A_write_does_not_make_the_entries_that_replaced_it_durable()
     {
         long old = _tickets.Seal(9, First, At(1));
         _tickets.Truncate(5);
@@ -43,7 +43,7 @@ public sealed class PersistTicketsTests
     }
 
     [Fact]
-    public void A_cut_takes_back_what_was_durable()
+    public void A_truncation_lowers_the_durable_index()
     {
         _tickets.Truncate(2);
         Assert.Equal(2, _tickets.DurableIndex);
@@ -51,7 +51,7 @@ public sealed class PersistTicketsTests
     }
 
     [Fact]
-    public void Behind_a_snapshot_no_ticket_of_before_counts()
+    public void Earlier_tickets_do_not_count_after_the_log_restarts_at_a_snapshot()
     {
         long old = _tickets.Seal(50, First, At(1));
         _tickets.Restart(20);
@@ -61,11 +61,11 @@ public sealed class PersistTicketsTests
     }
 
     [Fact]
-    public void A_ticket_that_was_not_handed_out_does_not_come_back() =>
+    public void Completing_a_ticket_that_was_not_issued_violates_an_invariant() =>
         Assert.Throws<InvariantViolationException>(() => _tickets.Complete(1));
 
     [Fact]
-    public void A_log_that_ends_before_what_is_durable_is_noticed() =>
+    public void A_log_that_ends_before_the_durable_index_is_detected() =>
         Assert.Throws<InvariantViolationException>(() => _tickets.CheckInvariants(3, First));
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);

@@ -32,14 +32,14 @@ public sealed class ScrubScheduleTests
     }
 
     [Fact]
-    public void The_first_pass_begins_an_interval_after_the_start_which_has_read_everything()
+    public void The_first_pass_begins_an_interval_after_startup_which_has_read_everything()
     {
         var schedule = new ScrubSchedule(Limits, Start);
         Assert.Equal(Start + TimeSpan.FromSeconds(60), schedule.NextAt);
     }
 
     [Fact]
-    public void Each_piece_pays_for_its_bytes()
+    public void Each_piece_delays_the_next_in_proportion_to_its_size()
     {
         var schedule = new ScrubSchedule(Limits, Start);
         TimeSpan now = Start + TimeSpan.FromSeconds(60);
@@ -61,7 +61,7 @@ public sealed class ScrubScheduleTests
     }
 
     [Fact]
-    public void Limits_out_of_range_are_refused()
+    public void Limits_out_of_range_are_rejected()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new ScrubSchedule(Limits with { BytesPerSecond = 0 }, Start));
         Assert.Throws<ArgumentOutOfRangeException>(() => new ScrubSchedule(Limits with { Interval = TimeSpan.Zero }, Start));

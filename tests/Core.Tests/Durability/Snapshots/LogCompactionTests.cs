@@ -11,7 +11,7 @@ public sealed class LogCompactionTests
     [InlineData(0, 250)]
     [InlineData(600, 600)]
     [InlineData(5000, 1000)]
-    public void The_log_beside_a_small_snapshot_is_short(long snapshotBytes, long logBytes) =>
+    public void The_byte_limit_of_the_log_is_lower_with_a_small_snapshot(long snapshotBytes, long logBytes) =>
         Assert.Equal(logBytes, new LogCompaction(new SnapshotPolicy { LogBytesMax = 1000 }).BytesMax(snapshotBytes, isSendingSnapshot: false));
 
     private const long NoTransfer = long.MaxValue;
@@ -36,7 +36,7 @@ public sealed class LogCompactionTests
     [InlineData(51, 0, 41)]
     [InlineData(21, 20, 51)]
     [InlineData(20, 20, 41)]
-    public void Damage_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long damaged, long dropped, long firstIndex)
+    public void Corruption_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long damaged, long dropped, long firstIndex)
     {
         if (dropped > 0) _log.DropThrough(dropped);
         _compaction.CorruptedThrough = damaged;
@@ -45,28 +45,28 @@ public sealed class LogCompactionTests
     }
 
     [Fact]
-    public void Nothing_is_kept_before_the_snapshot_when_room_is_short()
+    public void Nothing_is_kept_before_the_snapshot_when_free_space_is_low()
     {
         Assert.True(Compact(snapshotIndex: 50, keepsLeast: true));
         Assert.Equal(51, _log.FirstIndex);
     }
 
     [Fact]
-    public void What_follows_a_snapshot_on_its_way_to_a_peer_is_kept()
+    public void Entries_after_a_snapshot_in_transit_to_a_peer_are_kept()
     {
         Assert.True(Compact(snapshotIndex: 50, transferIndex: 20));
         Assert.Equal(21, _log.FirstIndex);
     }
 
     [Fact]
-    public void What_is_not_applied_is_kept()
+    public void Entries_that_are_not_applied_are_kept()
     {
         Assert.True(Compact(snapshotIndex: 50, appliedIndex: 30));
         Assert.Equal(31, _log.FirstIndex);
     }
 
     [Fact]
-    public void A_damaged_part_is_dropped_as_soon_as_a_snapshot_covers_it()
+    public void A_corrupt_part_is_dropped_as_soon_as_a_snapshot_covers_it()
     {
         _compaction.CorruptedThrough = 45;
         Compact(snapshotIndex: 44);
@@ -76,7 +76,7 @@ public sealed class LogCompactionTests
     }
 
     [Fact]
-    public void The_disk_is_told_at_a_start_after_a_cut_and_when_something_is_dropped()
+    public void The_disk_is_notified_at_startup_after_a_truncation_and_when_entries_are_dropped()
     {
         Assert.True(Compact(snapshotIndex: 5));
         Assert.False(Compact(snapshotIndex: 5));

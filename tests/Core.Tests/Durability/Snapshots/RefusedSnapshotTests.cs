@@ -21,7 +21,7 @@ public sealed class RefusedSnapshotTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_damaged_snapshot_is_still_replaced_when_a_received_one_is_refused(bool isOtherDamaged)
+    public void A_corrupt_snapshot_is_still_replaced_when_a_received_one_is_rejected(bool isOtherDamaged)
     {
         Node node = Start(start => LoneNode.BehindSnapshot(start, 10));
         node.OnSnapshot(Damage(node.Raft.Snapshot), TimeSpan.Zero);

@@ -7,7 +7,7 @@ namespace DEngine.Core.Tests.Snapshots;
 public sealed class SnapshotDigestTests
 {
     [Fact]
-    public void A_digest_comes_whole_through_a_writer_that_copies_when_it_is_advanced()
+    public void A_digest_round_trips_through_a_writer_that_copies_when_it_is_advanced()
     {
         var digest = new SnapshotDigest(1, 2, 3, TimeSpan.FromMilliseconds(4));
         var writer = new CopyingWriter();
@@ -19,5 +19,5 @@ public sealed class SnapshotDigestTests
     [Theory]
     [InlineData(31)]
     [InlineData(33)]
-    public void A_piece_of_another_length_is_no_digest(int length) => Assert.False(SnapshotDigest.TryRead(new byte[length], out _));
+    public void A_piece_of_another_length_is_not_a_digest(int length) => Assert.False(SnapshotDigest.TryRead(new byte[length], out _));
 }

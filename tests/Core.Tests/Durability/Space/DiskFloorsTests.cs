@@ -33,7 +33,7 @@ public sealed class DiskFloorsTests
             LowMarginBytes: sizes[6]);
 
     [Property(MaxTest = 1000)]
-    public Property A_disk_that_refuses_new_data_still_admits_deletions() => ForAll(floors => floors.Deletions < floors.WaitingData && floors.WaitingData < floors.NewData);
+    public Property A_disk_that_rejects_new_data_still_admits_deletions() => ForAll(floors => floors.Deletions < floors.WaitingData && floors.WaitingData < floors.NewData);
 
     [Property(MaxTest = 1000)]
     public Property The_log_writes_what_its_node_has_admitted() =>
@@ -44,7 +44,7 @@ public sealed class DiskFloorsTests
         ForAll(floors => floors.AdmittedDeletions < floors.AdmittedData && floors.AdmittedDeletions > 0);
 
     [Property(MaxTest = 1000)]
-    public Property A_save_that_begins_before_the_disk_is_low_causes_no_refusal() =>
+    public Property A_save_that_begins_before_the_disk_is_low_causes_no_rejection() =>
         ForAll(floors => floors.Low - floors.NextSaveBytes > floors.NewData && floors.NewData >= floors.Saves);
 
     [Property(MaxTest = 1000)]
@@ -52,7 +52,7 @@ public sealed class DiskFloorsTests
         ForAll(floors => floors.WaitingData - floors.NextSaveBytes - (floors.Use.CleaningBytes ?? 0) > floors.LastSaves);
 
     [Property(MaxTest = 1000)]
-    public Property A_leader_refuses_new_data_before_it_gives_up_the_backlog_of_a_peer() => ForAll(floors => floors.Backlog < floors.WaitingData);
+    public Property A_leader_rejects_new_data_before_it_gives_up_the_backlog_of_a_peer() => ForAll(floors => floors.Backlog < floors.WaitingData);
 
     private static Property ForAll(Func<DiskFloors, bool> holds) => Prop.ForAll(Floors.ToArbitrary(), holds);
 }

@@ -47,7 +47,7 @@ public sealed class CallQueueTests
     [Theory]
     [InlineData(2)]
     [InlineData(16)]
-    public void Repeats_that_hang_leave_a_place_for_a_new_call(int concurrency)
+    public void Retries_that_hang_leave_a_slot_for_a_new_call(int concurrency)
     {
         CallQueue queue = QueueOf(concurrency);
         FailAll(queue, calls: 50);
@@ -57,7 +57,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_stream_of_new_calls_does_not_starve_a_repeat()
+    public void A_stream_of_new_calls_does_not_starve_a_retry()
     {
         CallQueue queue = QueueOf(concurrency: 1);
         FailAll(queue, calls: 1);
@@ -68,7 +68,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_system_that_is_down_gets_one_repeat_at_a_time_and_all_of_them_after_the_first_success()
+    public void A_system_that_is_down_gets_one_retry_at_a_time_and_concurrent_retries_after_the_first_success()
     {
         CallQueue queue = QueueOf(concurrency: 100);
         FailAll(queue, calls: 300);
@@ -158,7 +158,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_call_that_has_failed_once_is_repeated_before_those_that_always_fail()
+    public void A_call_that_has_failed_once_is_retried_before_those_that_always_fail()
     {
         CallQueue queue = QueueOf(concurrency: 4);
         FailAll(queue, calls: 300);
@@ -167,7 +167,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_call_that_was_given_up_is_not_repeated()
+    public void A_call_that_was_given_up_is_not_retried()
     {
         CallQueue queue = QueueOf(concurrency: 4);
         FailAll(queue, calls: 2);
@@ -176,7 +176,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_due_call_waits_for_at_most_two_repeats_for_each_call_before_it_however_many_others_fail()
+    public void A_due_call_waits_for_at_most_two_retries_for_each_call_before_it_however_many_others_fail()
     {
         CallQueue queue = QueueOf(concurrency: 1);
         FailAll(queue, calls: 10);
@@ -193,7 +193,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void A_refused_outcome_takes_no_place_and_outlives_its_deadline_and_a_lapse_of_the_tenure()
+    public void A_rejected_outcome_takes_no_slot_and_outlives_its_deadline_and_a_lapse_of_the_tenure()
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
@@ -225,7 +225,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void An_outcome_that_is_refused_for_good_keeps_no_other_from_the_log()
+    public void A_permanently_rejected_outcome_does_not_keep_others_from_the_log()
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
@@ -235,7 +235,7 @@ public sealed class CallQueueTests
     }
 
     [Fact]
-    public void No_attempt_begins_while_refused_outcomes_take_16_MiB()
+    public void No_attempt_begins_while_rejected_outcomes_take_16_MiB()
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(100);

@@ -17,7 +17,7 @@ public sealed class KeptCommandTests
     private ServiceData Data => _log.Core.Applied;
 
     [Fact]
-    public void An_answer_to_an_earlier_call_or_to_another_history_does_not_end_the_call_that_has_its_key()
+    public void A_response_to_an_earlier_call_or_from_another_lineage_does_not_end_the_call_that_has_its_key()
     {
         Send(new Order(1));
         PendingCall first = Data.PendingCalls.All[0];
@@ -33,7 +33,7 @@ public sealed class KeptCommandTests
     }
 
     [Fact]
-    public void A_result_that_throws_keeps_its_key_and_its_answer_until_a_retry_succeeds()
+    public void A_result_that_throws_keeps_its_key_and_its_response_until_a_retry_succeeds()
     {
         Send(new Order(1));
         Send(new Break(true));
@@ -83,7 +83,7 @@ public sealed class KeptCommandTests
     }
 
     [Fact]
-    public void Below_the_fifth_level_nothing_is_kept_that_an_older_program_could_not_read()
+    public void Below_the_fifth_level_nothing_is_kept_that_an_older_release_could_not_read()
     {
         Send(new Offer("sale"));
         Send(new Break(true));

@@ -10,7 +10,7 @@ public sealed class ServiceTestTests
     private string[] ClosedOffers => [.. _test.Events.Cast<Closed>().Select(closed => closed.Name)];
 
     [Fact]
-    public void A_call_ends_once_as_answered_failed_or_unknown()
+    public void A_call_ends_once_with_a_response_a_failure_or_an_unknown_outcome()
     {
         foreach (int order in new[] { 1, 2, 3, 4 }) Assert.True(_test.Send(new Order(order)));
         Assert.Equal(new TestCall("invoice/1", new Charge(1, 100)), _test.Calls[0]);
@@ -39,7 +39,7 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
-    public void An_answer_of_another_type_is_refused()
+    public void A_response_of_another_type_is_rejected()
     {
         _test.Send(new Order(1));
         Assert.Contains("Receipt", Assert.Throws<ArgumentException>(() => _test.Answer("invoice/1", 7)).Message, StringComparison.Ordinal);
@@ -122,7 +122,7 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
-    public void The_special_times_of_dotnet_mean_never_or_at_once_or_are_refused()
+    public void The_special_time_values_of_dotnet_mean_never_or_immediately_or_are_rejected()
     {
         _test.Advance(Minute);
         _test.Send(new Offer("longest", TimeSpan.MaxValue));
@@ -138,7 +138,7 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
-    public void What_a_timer_throws_fails_the_test()
+    public void An_exception_from_a_timer_fails_the_test()
     {
         _test.Send(new Offer("sale", Minute));
         _test.Send(new Break(true));
@@ -147,7 +147,7 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
-    public void A_query_knows_its_caller_and_a_key_gives_the_first_reply()
+    public void A_query_knows_its_caller_and_a_repeated_idempotency_key_returns_the_first_reply()
     {
         _test.Caller = "ada";
         _test.Advance(Minute);
@@ -158,7 +158,7 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
-    public void A_release_takes_over_work_in_progress_and_cannot_go_back_after_its_raise()
+    public void A_release_takes_over_work_in_progress_and_cannot_be_rolled_back_after_its_version_upgrade()
     {
         _test.Send(new Order(1));
         ServiceTest<Books> next = _test.Release(new Shop(version: 2)).Release(new Shop(version: 1)).Release(new Shop(version: 2));

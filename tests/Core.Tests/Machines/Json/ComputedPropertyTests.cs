@@ -12,7 +12,7 @@ public sealed class ComputedPropertyTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void The_start_warns_of_a_computed_property_that_is_still_saved(int version)
+    public void Startup_warns_of_a_computed_property_that_is_still_saved(int version)
     {
         JsonFormat<ImmutableList<Coupon>> format = Format(ImmutableList<Coupon>.Empty, version);
         string warning = Assert.Single(format.Warnings());
@@ -23,7 +23,7 @@ public sealed class ComputedPropertyTests
     }
 
     [Fact]
-    public void The_cure_ends_the_warning_and_reads_old_snapshots_and_is_not_compared_with_old_hashes()
+    public void Adding_JsonIgnore_ends_the_warning_still_reads_old_snapshots_and_prevents_comparison_with_old_hashes()
     {
         JsonFormat<ImmutableList<Coupon>> old = Format(ImmutableList<Coupon>.Empty, version: 1);
         JsonFormat<ImmutableList<MendedCoupon>> mended = Format(ImmutableList<MendedCoupon>.Empty, version: 1);

@@ -29,7 +29,7 @@ public sealed partial class GeneratedContextTests
     }
 
     [Fact]
-    public void Both_refuse_an_enum_value_without_a_name_and_say_so() => Assert.All([null, Options], options => Assert.Contains(
+    public void Reflection_and_the_context_both_reject_an_unnamed_enum_value_with_an_explanation() => Assert.All([null, Options], options => Assert.Contains(
         "an enum value without a name",
         Assert.Throws<NotSupportedException>(() => Format(options).WriteReply(new([new("Emma", (3, 7), (Genre)77)]), FeatureLevel.Newest, isStrict: true)).Message,
         StringComparison.Ordinal));

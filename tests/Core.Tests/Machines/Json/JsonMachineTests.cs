@@ -34,7 +34,7 @@ public sealed class JsonMachineTests
     [InlineData("000000")]
     [InlineData("00000000")]
     [InlineData("22612200000000")]
-    public void Garbage_is_refused_before_the_log_and_answered_behind_it(string bytes)
+    public void A_malformed_command_is_rejected_before_the_log_and_gets_an_error_reply_when_applied(string bytes)
     {
         Assert.False(_machine.CanApply(Convert.FromHexString(bytes)));
         Assert.Equal((null, nameof(FormatException)), Apply(Convert.FromHexString(bytes)));
@@ -44,7 +44,7 @@ public sealed class JsonMachineTests
     [InlineData("\"a\"", true)]
     [InlineData("null", false)]
     [InlineData("1", false)]
-    public void A_whole_command_enters_the_log_only_if_it_is_of_the_type(string json, bool mayEnter) =>
+    public void An_intact_command_enters_the_log_only_if_it_is_of_the_command_type(string json, bool mayEnter) =>
         Assert.Equal(mayEnter, _machine.CanApply(WithChecksum(json)));
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class JsonMachineTests
     [InlineData(typeof(BadImageFormatException))]
     [InlineData(typeof(TypeLoadException))]
     [InlineData(typeof(MissingMethodException))]
-    public void A_failure_of_this_process_alone_is_no_reply(Type failure)
+    public void A_failure_that_is_local_to_this_process_is_thrown_and_not_turned_into_a_reply(Type failure)
     {
         _machine.Step = (_, _) => throw (Exception)Activator.CreateInstance(failure)!;
         Assert.Throws(failure, () => Apply(_machine.Encode("ab")));
@@ -90,7 +90,7 @@ public sealed class JsonMachineTests
     }
 
     [Fact]
-    public void A_state_travels_in_pieces_of_which_the_last_is_marked_and_commands_go_on_from_it()
+    public void A_state_is_captured_in_pieces_with_the_last_one_marked_and_commands_continue_from_the_restored_state()
     {
         Apply(_machine.Encode("abcde"));
         _machine.Publish(1);
@@ -122,7 +122,7 @@ public sealed class JsonMachineTests
     [InlineData("")]
     [InlineData("02226122")]
     [InlineData("0131")]
-    public void A_piece_of_another_kind_of_machine_is_refused(string piece) =>
+    public void A_piece_from_another_kind_of_machine_is_rejected(string piece) =>
         Assert.Throws<InvalidDataException>(() => _machine.BeginRestore().Read(Convert.FromHexString(piece)));
 
     private static byte[] WithChecksum(string json) => Parts.Bytes(json, (int)Crc32C.Compute(Parts.Bytes(json)));

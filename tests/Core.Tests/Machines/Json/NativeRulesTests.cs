@@ -19,7 +19,7 @@ public sealed class NativeRulesTests
     [Theory]
     [InlineData(2)]
     [InlineData(5000)]
-    public void Numbers_by_name_are_saved_as_on_the_runtime_and_come_back_in_their_order(int count)
+    public void A_dictionary_with_string_keys_is_saved_as_on_the_runtime_and_restored_in_its_order(int count)
     {
         var state = new Box<Counts>(Ordinal.AddRange(Enumerable.Range(0, count).Select(i => KeyValuePair.Create(i % 2 == 0 ? $"apple{i}" : $"Pear{i}", i)))
             .Add("\ud800", 0));
@@ -32,7 +32,7 @@ public sealed class NativeRulesTests
     }
 
     [Fact]
-    public void The_start_refuses_what_the_runtime_refuses_in_the_same_words()
+    public void Startup_rejects_the_same_states_as_the_runtime_with_the_same_messages()
     {
         RefusedAlike(new Box<List<string>>([]));
         RefusedAlike(new Box<Box<ImmutableHashSet<int>>>(new([])));
@@ -47,7 +47,7 @@ public sealed class NativeRulesTests
     }
 
     [Fact]
-    public void The_start_warns_of_fields_that_it_cannot_see_and_says_what_to_add()
+    public void Startup_warns_of_fields_that_it_cannot_see_and_names_the_attribute_to_add()
     {
         string warning = Assert.Single(Native(new Box<Money>(default)).Warnings());
         Assert.Contains("hides the fields of Box<Money>, Money,", warning, StringComparison.Ordinal);
@@ -74,7 +74,7 @@ public sealed class NativeRulesTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Numbers_by_name_are_saved_as_the_serializer_writes_them_which_release_0_4_can_read(int version)
+    public void A_dictionary_with_string_keys_is_saved_as_the_serializer_writes_it_which_release_0_4_can_read(int version)
     {
         JsonFormat<Box<Counts>> native = Native(new Box<Counts>(Ordinal), version);
         foreach (Box<Counts> state in
@@ -86,7 +86,7 @@ public sealed class NativeRulesTests
     }
 
     [Fact]
-    public void Without_a_version_the_start_warns_that_an_order_may_be_lost() =>
+    public void Without_a_version_startup_warns_that_a_sort_order_may_be_lost() =>
         Assert.Contains(Native(new Box<Counts>(Ordinal), version: 0).Warnings(), warning => warning.Contains("Declare a version", StringComparison.Ordinal));
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class NativeRulesTests
     }
 
     [Fact]
-    public void A_reply_does_not_tell_which_comparer_a_restore_has_chosen()
+    public void A_reply_does_not_depend_on_which_comparer_a_restore_has_chosen()
     {
         JsonFormat<Box<Counts>> native = Native(new Box<Counts>(Ordinal));
         var stored = new Box<Counts>(Counts.Empty.Add("a", 1));
@@ -129,7 +129,7 @@ public sealed class NativeRulesTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Every_kind_of_process_refuses_the_same_commands(bool isNative, bool isInvariant)
+    public void Every_kind_of_process_rejects_the_same_commands(bool isNative, bool isInvariant)
     {
         var service = new ServiceState<Stock>(new(Ordinal, []), null, Rules(version: 1) with { SimulatesNativeAot = isNative, IsInvariant = isInvariant });
         Assert.True(Accepts(stock => stock with { Counts = Counts.Empty.Add("a", 1) }));
@@ -147,7 +147,7 @@ public sealed class NativeRulesTests
         Assert.Equal(2, Native(new Priced()).Copy(new Priced(new Money(0.00m))).Price.Amount.Scale);
 
     [Fact]
-    public void An_entry_below_level_0_5_has_the_reply_that_it_had()
+    public void An_entry_below_level_0_5_keeps_its_original_reply()
     {
         JsonFormat<Box<DateTime>> times = Native(new Box<DateTime>(default));
         Assert.NotEmpty(times.WriteReply(Local, FeatureLevel.Fourth, isStrict: true));

@@ -14,7 +14,7 @@ public sealed class RoundTripTests
     private const string Changed = " comes back with another value";
 
     [Fact]
-    public void What_has_the_same_content_is_the_same_whatever_its_own_equality_says()
+    public void Values_with_the_same_content_are_the_same_regardless_of_their_own_equality()
     {
         Same(null, null);
         Same(1, 1);
@@ -73,7 +73,7 @@ public sealed class RoundTripTests
     }
 
     [Fact]
-    public void A_database_notices_a_lost_get_only_property_where_Native_AOT_hides_fields()
+    public void A_database_detects_a_lost_get_only_property_where_Native_AOT_hides_fields()
     {
         JsonTypeInfo contract = JsonSerializerOptions.Default.GetTypeInfo(typeof(Order));
         JsonRules rules = MessageTolerance.RulesFor(contract, actsNative: true);

@@ -79,7 +79,7 @@ public sealed class SameEverywhereTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Ordinal_keys_come_back_ordinal_also_where_the_initial_state_shows_none(int version)
+    public void Ordinal_keys_are_restored_as_ordinal_even_if_the_initial_state_has_none(int version)
     {
         var prices = ImmutableSortedDictionary.Create<string, Names>(StringComparer.Ordinal);
         var state = ImmutableList.Create(prices, prices.Add("empty", Ordinal).Add("many", Ordinal.Union(Enumerable.Range(0, 5000).Select(i => $"k{i}"))));
@@ -105,7 +105,7 @@ public sealed class SameEverywhereTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_program_that_changes_to_ordinal_keys_reads_its_old_snapshot(int version)
+    public void An_application_that_changes_to_ordinal_keys_reads_its_old_snapshot(int version)
     {
         JsonFormat<Names> format = Format(Ordinal, version);
         Names back = format.Restore("""["a","B"]""");
@@ -114,7 +114,7 @@ public sealed class SameEverywhereTests
     }
 
     [Fact]
-    public void What_differs_between_machines_is_one_warning_without_a_version_and_a_refusal_with_one()
+    public void A_value_that_differs_between_machines_causes_one_warning_without_a_version_and_a_rejection_with_one()
     {
         Judge(new Box<Names>(["a"]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
         Judge(new Box<Names>([]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
@@ -135,7 +135,7 @@ public sealed class SameEverywhereTests
     }
 
     [Fact]
-    public void A_version_refuses_the_same_in_a_later_state_and_in_a_command()
+    public void A_versioned_machine_rejects_machine_dependent_values_in_a_later_state_and_in_a_command()
     {
         ImmutableList<Box<DateTime>> later = [Local];
         Assert.Contains("state[].Value is a DateTime", Assert.Throws<CaptureFailedException>(() => Format(later.Clear(), 1).Pieces(later)).Message, StringComparison.Ordinal);
@@ -144,7 +144,7 @@ public sealed class SameEverywhereTests
     }
 
     [Fact]
-    public void A_command_of_a_derived_type_without_a_name_is_told_the_attribute()
+    public void The_error_for_a_command_of_an_unnamed_derived_type_names_the_attribute_to_add()
     {
         Assert.Contains("[JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on Unnamed", Refusal<Unnamed>(new Unnamed.Kind()), StringComparison.Ordinal);
         Assert.Contains(")] on HalfNamed", Refusal(new Box<HalfNamed>(new HalfNamed.Second())), StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed class StateShapeTests
     [InlineData(typeof(Constructed))]
     [InlineData(typeof(ImmutableSortedDictionary<string, ImmutableArray<Guid>>))]
     [InlineData(typeof(ImmutableQueue<ImmutableSortedSet<int>>))]
-    public void Immutable_types_that_JSON_gives_back_are_taken(Type state) =>
+    public void Immutable_types_that_round_trip_through_JSON_are_accepted(Type state) =>
         Assert.Null(Record.Exception(() => StateShape.Check(_options.GetTypeInfo(state))));
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class StateShapeTests
     [InlineData(typeof(Box<ImmutableHashSet<string>>), "state.Value has no fixed order: ImmutableHashSet<String> is ordered by hash codes")]
     [InlineData(typeof(Box<Ignored>), "Box<Ignored> cannot be replicated: state.Value.Value would be missing after a restore. Make Ignored.Value")]
     [InlineData(typeof(Ignored), "state.Value would be missing")]
-    public void Any_other_type_is_refused_by_its_path(Type state, string words) =>
+    public void Any_other_type_is_rejected_with_its_path(Type state, string words) =>
         Assert.Contains(words, Assert.Throws<NotSupportedException>(() => StateShape.Check(_options.GetTypeInfo(state))).Message, StringComparison.Ordinal);
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class StateShapeTests
     }
 
     [Fact]
-    public void The_own_rules_of_the_application_stay()
+    public void The_applications_own_serialization_rules_are_kept()
     {
         var resolver = new DefaultJsonTypeInfoResolver();
         resolver.Modifiers.Add(type => type.Properties.ToList().ForEach(property => property.ShouldSerialize = (_, value) => value is 3));

@@ -75,7 +75,7 @@ public sealed partial class StreamingTests
     }
 
     [Fact]
-    public void A_state_of_any_depth_is_either_refused_or_restored()
+    public void A_state_of_any_depth_is_either_rejected_or_restored()
     {
         JsonFormat<Node> format = Format<Node>(new Leaf(""));
         Node state = new Leaf("");
@@ -109,7 +109,7 @@ public sealed partial class StreamingTests
     [InlineData("""{"Number":1}""")]
     [InlineData("""[{"Number":1,"More":[1,2,3]}]""")]
     [InlineData("")]
-    public void A_document_that_is_cut_or_of_another_type_is_refused(string text)
+    public void A_document_that_is_truncated_or_of_another_type_is_rejected(string text)
     {
         IEnumerable<byte[]> pieces = [.. Encoding.UTF8.GetBytes(text).Select(unit => new byte[] { 0, unit }), [1]];
         var refusal = Assert.Throws<InvalidDataException>(() => Format(ImmutableList<Plain>.Empty).Restore(pieces));

@@ -49,7 +49,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
     }
 
     [Fact]
-    public void A_command_that_fails_takes_back_only_its_own_events()
+    public void A_command_that_fails_discards_only_its_own_events()
     {
         Assert.Equal("!ArgumentOutOfRangeException", Send(1, 0, 2)[1]);
         Assert.Equal(["1", "2"], _events);
@@ -63,7 +63,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
         Assert.Equal(shrinks, _code.Shrinks(ClassifiedCommand.Of(Batch(first, second).Span)));
 
     [Fact]
-    public void A_batch_that_is_cut_is_rejected()
+    public void A_truncated_batch_is_rejected()
     {
         byte[] batch = Batch(1, 2).Span.ToArray();
         for (int length = Prefix.Length + 2; length <= batch.Length; length++) Assert.Equal(length == batch.Length, _set.CanApply(batch.AsSpan(0, length)));

@@ -25,7 +25,7 @@ public sealed partial class MemberDefaultsTests
     }
 
     [Fact]
-    public void A_program_has_the_same_defaults_in_any_culture_and_with_a_generated_context()
+    public void An_application_has_the_same_defaults_in_any_culture_and_with_a_generated_context()
     {
         ImmutableSortedDictionary<string, string> usual = Of(new Everything()).Declared;
         CultureInfo before = CultureInfo.CurrentCulture;
@@ -48,7 +48,7 @@ public sealed partial class MemberDefaultsTests
         Assert.Null(Of(new Grown()).DifferenceFrom(Of(new Ten()).Declared));
 
     [Fact]
-    public void A_default_that_is_taken_away_or_becomes_null_is_a_change()
+    public void A_default_that_is_removed_or_becomes_null_is_a_change()
     {
         Assert.Contains("state.Count has no default", Of(new Required(1)).DifferenceFrom(Of(new Ten()).Declared), StringComparison.Ordinal);
         Assert.Contains("the default null", Of(new Nothing()).DifferenceFrom(Of(new Zero()).Declared), StringComparison.Ordinal);

@@ -23,7 +23,7 @@ public sealed class RecentCommandsTests
     }
 
     [Fact]
-    public void A_long_call_is_cut_and_copied_so_that_its_frame_can_go()
+    public void A_long_call_is_truncated_and_copied_so_that_its_frame_can_be_released()
     {
         byte[] body = BodyOf(new ServiceCommand.Call("Hold", new string('k', 1000), Encoding.UTF8.GetBytes(new string('j', 70_000)), IsRemote: true));
         _recent.OnExecuting(new MachineStep(StepKind.Service, new ApplyContext(1), body), service: null);
@@ -37,7 +37,7 @@ public sealed class RecentCommandsTests
     }
 
     [Fact]
-    public void A_damaged_call_is_noted_without_a_fault()
+    public void A_corrupt_call_is_recorded_without_a_fault()
     {
         byte[] body = BodyOf(new ServiceCommand.Call("Hold", "key", "{}"u8.ToArray(), IsRemote: true));
         byte[][] damaged = [.. Enumerable.Range(1, body.Length).Select(length => body[..length]), [body[0], .. Enumerable.Repeat((byte)0xFF, 20)]];
@@ -46,7 +46,7 @@ public sealed class RecentCommandsTests
     }
 
     [Fact]
-    public void A_command_allocates_nothing_once_the_ring_has_gone_round()
+    public void A_command_allocates_nothing_once_the_ring_has_wrapped()
     {
         byte[] body = BodyOf(new ServiceCommand.Call("Hold", "key", """{"Seat":7}"""u8.ToArray(), IsRemote: true));
         byte[] reply = [0x20, 0, (byte)'1'];

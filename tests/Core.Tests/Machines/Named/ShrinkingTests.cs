@@ -10,7 +10,7 @@ public sealed class ShrinkingTests
     [Theory]
     [InlineData("Clear", true)]
     [InlineData("Add", false)]
-    public void A_command_of_a_service_shrinks_if_its_registration_says_so(string message, bool shrinks)
+    public void A_command_of_a_service_shrinks_if_it_is_registered_as_shrinking(string message, bool shrinks)
     {
         var named = new NamedStateMachine("list", new Service());
         var call = new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: false);
@@ -21,7 +21,7 @@ public sealed class ShrinkingTests
     [InlineData(-1, true)]
     [InlineData(1, false)]
     [InlineData(0, false)]
-    public void A_command_of_a_JSON_state_machine_shrinks_if_its_method_says_so_without_throwing(int change, bool shrinks)
+    public void A_command_of_a_JSON_state_machine_shrinks_if_its_Shrinks_method_returns_true_without_throwing(int change, bool shrinks)
     {
         var sum = new Sum();
         Assert.Equal(shrinks, new NamedStateMachine("sum", sum).Shrinks(ClassifiedCommand.Of([.. NamePrefix.Of("sum"), .. sum.Encode(change)])));

@@ -42,14 +42,14 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     }
 
     [Fact]
-    public void A_named_machine_judges_its_command_without_the_name()
+    public void A_named_machine_validates_its_command_without_the_name()
     {
         Assert.True(_set.CanApply(Parts.Bytes(A, "x")) && _set.CanApply(Parts.Bytes(B, "x")) && _set.CanApply("s"u8));
         Assert.False(_set.CanApply(Parts.Bytes(A, "?")));
     }
 
     [Fact]
-    public void Without_a_store_its_commands_and_pieces_are_refused_in_words()
+    public void Without_a_store_its_commands_and_pieces_are_rejected_with_an_explanation()
     {
         using var set = new StateMachineSet(null, new NamedStateMachine("a", _a));
         using IStateRestore restore = set.BeginRestore();
@@ -74,7 +74,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     }
 
     [Fact]
-    public void A_failure_takes_back_the_events_of_its_own_command_alone()
+    public void A_failure_discards_only_the_events_of_its_own_command()
     {
         var events = new EventBuffer(this);
         (new ApplyContext(1) with { Events = events }).Emit("kept");
@@ -128,7 +128,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     }
 
     [Fact]
-    public void A_restore_that_is_given_up_lets_go_of_every_part()
+    public void A_disposed_restore_releases_every_part()
     {
         Read(B).Dispose();
         Assert.Equal((0, 0, 0), (_store.Held, _a.Held, _b.Held));
@@ -145,7 +145,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     [InlineData(0, true)]
     [InlineData(NamedStateMachine.ReplyBytesMax, true)]
     [InlineData(NamedStateMachine.ReplyBytesMax + 1, false)]
-    public void A_reply_beyond_the_limit_is_left_out_and_the_next_one_is_whole(int length, bool isKept)
+    public void A_reply_beyond_the_limit_is_left_out_and_the_next_one_is_complete(int length, bool isKept)
     {
         Assert.Equal(isKept, NamedStateMachine.TryReadReply(Apply(A, new string('x', length)), out ReadOnlyMemory<byte> reply));
         Assert.Equal(isKept ? length : 0, reply.Length);
@@ -159,7 +159,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     [InlineData("a", 0, false)]
     [InlineData("a b", 1, false)]
     [InlineData("é", 1, false)]
-    public void A_name_is_up_to_64_plain_signs(string signs, int times, bool isName)
+    public void A_name_has_1_to_64_plain_characters(string signs, int times, bool isName)
     {
         string name = string.Concat(Enumerable.Repeat(signs, times));
         if (isName) Assert.Equal([0xFF, 0xFF, 0xFF, 0xFF, (byte)name.Length, .. Parts.Bytes(name)], MachineName.ToPrefix(name));
@@ -173,7 +173,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     [InlineData("FFFFFFFE026162", null)]
     [InlineData("FFFFFFFF026162", "ab")]
     [InlineData("FFFFFFFF02616263", "ab")]
-    public void Only_the_whole_mark_with_the_whole_name_names_a_machine(string bytes, string? name) =>
+    public void Only_the_complete_marker_with_the_complete_name_identifies_a_machine(string bytes, string? name) =>
         Assert.Equal(name, MachineName.Of(Convert.FromHexString(bytes)));
 
     private byte[] Apply(params object[] parts)

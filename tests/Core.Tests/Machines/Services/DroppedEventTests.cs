@@ -12,7 +12,7 @@ public sealed class DroppedEventTests
     public DroppedEventTests() => _board.Apply(new ServiceCommand.Configure(EventBytesMax: 500, []));
 
     [Fact]
-    public void A_reader_is_told_of_lost_events_only_if_it_could_see_one_also_at_a_restored_replica()
+    public void Lost_events_are_reported_only_to_a_reader_that_could_have_seen_one_even_at_a_restored_replica()
     {
         EventPosition seen = Post(news: 1, noise: 0);
         Post(news: 0, noise: 10);
@@ -28,7 +28,7 @@ public sealed class DroppedEventTests
     }
 
     [Fact]
-    public void A_reader_whose_last_event_was_undone_never_goes_on()
+    public void A_reader_whose_last_event_was_undone_can_never_continue()
     {
         EventPosition shared = Post(news: 1, noise: 0);
         LoneService restored = _board.RestoredIn(new Board());

@@ -12,7 +12,7 @@ public sealed class KeyOwnerTests
     private int _sent;
 
     [Fact]
-    public void Callers_that_flood_are_refused_while_a_quiet_one_is_served()
+    public void Callers_that_flood_are_rejected_while_a_quiet_one_is_served()
     {
         Flood("first", seconds: 0, FeatureLevel.Fifth);
         Flood("second", seconds: 1, FeatureLevel.Fifth);
@@ -23,7 +23,7 @@ public sealed class KeyOwnerTests
     [Theory]
     [InlineData(5, true)]
     [InlineData(4, false)]
-    public void From_level_0_5_on_a_flood_does_not_shorten_the_life_of_a_quiet_callers_key(byte minor, bool isKept)
+    public void From_level_0_5_on_a_flood_does_not_evict_a_quiet_callers_key(byte minor, bool isKept)
     {
         var level = new FeatureLevel(0, minor);
         string quiet = TrySend("quiet", seconds: 0, level)!;

@@ -21,7 +21,7 @@ public sealed partial class RepeatTests
     [InlineData("{'By':{'$type':'card','Until':'2030-01-01T12:00:00Z'}}", "{'By':{'$type':'card','Until':'2030-01-01T13:00:00+01:00'}}")]
     [InlineData("{'Extra':{'a':[1.50],'b':1e99999999999}}", "{'Extra':{'b':1e99999999999,'a':[15e-1]}}")]
     [InlineData("{'Text':'\\uD800','Note':'\\uD800'}", "{'Note':'\\uD800','Text':'\\uD800'}")]
-    public void A_command_that_is_spelled_otherwise_gets_the_first_reply(string first, string repeat)
+    public void An_equivalent_command_that_is_spelled_differently_gets_the_first_reply(string first, string repeat)
     {
         var till = new LoneService(new Till<Pay>());
         Assert.Equal(["1", "1"], [till.Send("Pay", first, "k").Text, till.RestoredIn(new Till<Pay>()).Send("Pay", repeat, "k").Text]);
@@ -43,14 +43,14 @@ public sealed partial class RepeatTests
     [InlineData("{'Priority':0}", "{}")]
     [InlineData("{'By':{'$type':'cash'}}", "{'By':{'$type':'card'}}")]
     [InlineData("{'Extra':{'a':1}}", "{'Extra':{'a':'1'}}")]
-    public void A_command_that_means_something_else_is_refused(string first, string other)
+    public void A_command_that_means_something_else_is_rejected(string first, string other)
     {
         var till = new LoneService(new Till<Pay>());
         Assert.Equal([ServiceStatus.Ok, ServiceStatus.KeyReused], [till.Send("Pay", first, "k").Status, till.Send("Pay", other, "k").Status]);
     }
 
     [Fact]
-    public void Replicas_remember_the_same_whatever_an_initializer_gives_on_each()
+    public void Replicas_remember_the_same_keys_even_if_an_initializer_differs_on_each()
     {
         LoneService[] replicas = [.. Enumerable.Range(0, 8).Select(_ => new LoneService(new Till<MarkedBuy>()))];
         for (int first = 0; first < replicas.Length; first++)
@@ -65,7 +65,7 @@ public sealed partial class RepeatTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_release_that_adds_optional_members_remembers_the_same_and_knows_a_repeat(bool isGenerated)
+    public void A_release_that_adds_optional_members_remembers_the_same_keys_and_recognizes_a_retry(bool isGenerated)
     {
         JsonSerializerOptions? json = isGenerated ? BuyContext.Default.Options : null;
         LoneService old = new(new Till<OldBuy>()), updated = new(new Till<NewBuy>(json));
@@ -85,7 +85,7 @@ public sealed partial class RepeatTests
     [InlineData("a\"b", "\"a\"b\"", "2")]
     [InlineData("k", "\"k", "2")]
     [InlineData("\"", "\"\"", "2")]
-    public void A_key_in_quotes_is_the_key_without_them_also_if_it_is_from_before_the_upgrade(string first, string second, string reply)
+    public void A_quoted_key_equals_the_unquoted_key_even_if_it_is_from_before_the_upgrade(string first, string second, string reply)
     {
         foreach (FeatureLevel level in (FeatureLevel[])[FeatureLevel.Fourth, FeatureLevel.Fifth])
         {

@@ -22,7 +22,7 @@ public sealed class AppliedStateTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public void A_command_is_told_its_position_and_a_time_that_never_goes_back()
+    public void A_command_receives_its_position_and_a_time_that_never_goes_back()
     {
         foreach ((int stamped, int told) in ((int, int)[])[(5, 5), (3, 5), (6, 6)])
         {
@@ -39,7 +39,7 @@ public sealed class AppliedStateTests : IDisposable
         Assert.Equal(mayEnter, Applier.RejectionOf(InSession(sequence, Parts.Bytes(command))) is null);
 
     [Fact]
-    public void What_never_reaches_the_state_machine_is_not_for_it_to_refuse()
+    public void The_state_machine_cannot_reject_an_entry_that_never_reaches_it()
     {
         using var refusesAll = new Core.StateMachine.Named.StateMachineSet(null);
         var applier = new Applier(refusesAll, new SessionOptions());
@@ -65,7 +65,7 @@ public sealed class AppliedStateTests : IDisposable
     }
 
     [Fact]
-    public void An_expired_session_is_told_before_which_entry_it_was_last_used()
+    public void The_reply_to_an_expired_session_names_the_entry_before_which_it_was_last_used()
     {
         _driver.Send(77, 1, [1]);
         Assert.Equal(Parts.Bytes(1L), _driver.Reply);
@@ -76,7 +76,7 @@ public sealed class AppliedStateTests : IDisposable
     }
 
     [Fact]
-    public void Behind_an_entry_without_its_data_nothing_reaches_state_or_sessions()
+    public void After_an_entry_without_its_data_nothing_reaches_state_or_sessions()
     {
         _driver.Send(0, 0, "a"u8.ToArray());
         Assert.False(Applier.LacksData);
@@ -151,7 +151,7 @@ public sealed class AppliedStateTests : IDisposable
     }
 
     [Fact]
-    public void Sessions_in_several_pieces_are_each_written_once_and_come_to_their_digest()
+    public void Sessions_in_several_pieces_are_each_written_once_and_match_their_digest()
     {
         var applier = new Applier(_machine, new SessionOptions { PieceBytes = 1 });
         for (long index = 1; index <= 3; index++) applier.Apply(new Entry(new LogPosition(1, index), EntryKind.RegisterSession, default), out _);
@@ -161,7 +161,7 @@ public sealed class AppliedStateTests : IDisposable
     }
 
     [Fact]
-    public void A_restore_says_in_words_what_it_cannot_read()
+    public void A_restore_explains_what_it_cannot_read()
     {
         using SnapshotRestore restore = Applier.BeginRestore();
         Member[] voter = [new(new NodeId(1), MembershipRole.Voter)];

@@ -35,7 +35,7 @@ public sealed class ApplierTests
     }
 
     [Fact]
-    public void A_sequence_with_another_command_is_refused_X7()
+    public void A_sequence_that_is_reused_for_another_command_is_rejected_X7()
     {
         ulong session = _driver.Register();
         _driver.Send(session, 1, [5]);
@@ -59,7 +59,7 @@ public sealed class ApplierTests
     }
 
     [Fact]
-    public void Acknowledging_never_goes_back()
+    public void The_acknowledged_sequence_never_decreases()
     {
         ulong session = _driver.Register();
         _driver.Send(session, 5, [5], acknowledgedBelow: 5);
@@ -80,7 +80,7 @@ public sealed class ApplierTests
     }
 
     [Fact]
-    public void The_last_sequences_there_are_work_like_the_first()
+    public void The_highest_sequence_numbers_work_like_the_lowest()
     {
         ulong session = _driver.Register();
         Assert.Equal(ApplyStatus.Applied, _driver.Send(session, ulong.MaxValue, [1], acknowledgedBelow: ulong.MaxValue - 2));
@@ -128,7 +128,7 @@ public sealed class ApplierTests
     }
 
     [Fact]
-    public void A_payload_that_is_no_envelope_is_malformed_and_the_log_goes_on()
+    public void A_payload_that_is_not_an_envelope_is_malformed_and_later_entries_are_still_applied()
     {
         ulong session = _driver.Register();
         Assert.Equal(ApplyStatus.Malformed, _driver.Apply(EntryKind.Command, []));
@@ -167,7 +167,7 @@ public sealed class ApplierTests
         Assert.Throws<InvariantViolationException>(() => _driver.Apply((EntryKind)200, []));
 
     [Fact]
-    public void Options_out_of_range_are_refused()
+    public void Options_out_of_range_are_rejected()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new ApplierDriver(_machine, sessionsMax: 0));
         Assert.Throws<ArgumentOutOfRangeException>(() => new ApplierDriver(_machine, window: 0));
@@ -179,7 +179,7 @@ public sealed class ApplierTests
         Assert.Equal(0xE3069283u, CommandFingerprint.Of("123456789"u8).Crc32C);
 
     [Fact]
-    public void The_digest_tells_sessions_apart_that_would_answer_a_retry_differently()
+    public void The_digest_distinguishes_sessions_that_would_reply_differently_to_a_retry()
     {
         ApplierDriver left = new(new KeyValueStore()), right = new(new KeyValueStore());
         ulong session = left.Register();

@@ -13,7 +13,7 @@ public sealed class AdminRequestClientTests
     private static readonly NodeId N1 = new(1);
 
     [Fact]
-    public void An_order_that_removes_the_leader_is_finished_by_the_next_one()
+    public void A_request_that_removes_the_leader_is_finished_by_the_next_leader()
     {
         var cluster = new AddressedCluster(3);
         OrderResult result = cluster.Order(at: 3, MemberOrder.Change([], [N1]));
@@ -33,7 +33,7 @@ public sealed class AdminRequestClientTests
     }
 
     [Fact]
-    public void A_learner_is_promoted_by_order_unless_it_is_never_to_vote()
+    public void An_admin_request_promotes_a_learner_unless_it_is_read_only()
     {
         var cluster = new AddressedCluster(3);
         cluster.StartLearner(4, MemberAttributes.ReadOnly);
@@ -47,7 +47,7 @@ public sealed class AdminRequestClientTests
     }
 
     [Fact]
-    public void An_idle_node_wakes_for_an_order_for_its_repetition_and_for_its_end()
+    public void An_idle_node_wakes_for_an_admin_request_for_its_retries_and_for_its_deadline()
     {
         Node node = new LoneNode().Start(voters: 3);
         node.Pump(TimeSpan.Zero);
@@ -68,7 +68,7 @@ public sealed class AdminRequestClientTests
     }
 
     [Fact]
-    public void A_node_carries_sixteen_orders_at_a_time_and_refuses_the_next()
+    public void A_node_handles_sixteen_admin_requests_at_a_time_and_rejects_the_next()
     {
         Node node = new LoneNode().Start(voters: 3);
         for (int i = 0; i < 16; i++) Assert.Null(node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue).Result);

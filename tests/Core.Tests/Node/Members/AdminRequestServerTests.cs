@@ -18,7 +18,7 @@ public sealed class AdminRequestServerTests
     private static readonly NodeId N3 = new(3);
 
     [Fact]
-    public void A_leader_that_was_cut_off_just_before_an_order_decides_nothing()
+    public void A_leader_that_was_cut_off_just_before_a_request_decides_nothing()
     {
         var desk = new Desk(3);
         desk.Cluster.Cut(1);
@@ -29,7 +29,7 @@ public sealed class AdminRequestServerTests
     }
 
     [Fact]
-    public void Leadership_is_not_handed_to_a_node_that_fell_silent_just_before_the_order()
+    public void Leadership_is_not_handed_to_a_node_that_fell_silent_just_before_the_request()
     {
         var desk = new Desk(3);
         desk.Cluster.Cut(2);
@@ -38,7 +38,7 @@ public sealed class AdminRequestServerTests
     }
 
     [Fact]
-    public void One_round_after_the_order_is_enough_for_a_node_to_be_heard()
+    public void A_response_to_one_round_after_the_request_is_enough_to_show_that_a_node_is_alive()
     {
         var desk = new Desk(3);
         Assert.Equal(OrderStatus.Begun, desk.AskAroundOneRound(MemberOrder.Transfer(N2)));
@@ -48,7 +48,7 @@ public sealed class AdminRequestServerTests
     [Theory]
     [InlineData(1u)]
     [InlineData(2u)]
-    public void A_voter_is_not_removed_until_a_quorum_of_those_that_remain_has_answered_since_the_order(uint removed)
+    public void A_voter_is_not_removed_until_a_quorum_of_the_remaining_voters_has_responded_since_the_request(uint removed)
     {
         var desk = new Desk(3);
         MemberOrder order = MemberOrder.Change([], [new NodeId(removed)]);
@@ -61,7 +61,7 @@ public sealed class AdminRequestServerTests
     }
 
     [Fact]
-    public void A_learner_that_fell_silent_just_before_the_order_is_not_promoted()
+    public void A_learner_that_fell_silent_just_before_the_request_is_not_promoted()
     {
         var desk = new Desk(3, learners: 1);
         desk.Cluster.Cut(3);
@@ -78,7 +78,7 @@ public sealed class AdminRequestServerTests
     }
 
     [Fact]
-    public void A_learner_does_not_lead_and_a_stranger_neither_leads_nor_leaves_nor_votes()
+    public void A_learner_cannot_lead_and_a_non_member_cannot_lead_leave_or_be_promoted()
     {
         var desk = new Desk(3, learners: 1);
         var stranger = new NodeId(9);
@@ -89,7 +89,7 @@ public sealed class AdminRequestServerTests
     }
 
     [Fact]
-    public void A_token_is_good_once()
+    public void A_token_is_valid_only_once()
     {
         var desk = new Desk(3);
         desk.Ask(MemberOrder.Transfer(N1));
@@ -127,7 +127,7 @@ public sealed class AdminRequestServerTests
     [Theory]
     [InlineData(255, OrderStatus.Confirming)]
     [InlineData(256, OrderStatus.Expired)]
-    public void The_oldest_token_is_forgotten_when_too_many_are_out(int later, OrderStatus expected)
+    public void The_oldest_token_is_forgotten_when_too_many_are_outstanding(int later, OrderStatus expected)
     {
         var desk = new Desk(3);
         desk.Ask(MemberOrder.Transfer(N1));
@@ -145,7 +145,7 @@ public sealed class AdminRequestServerTests
     [Theory]
     [InlineData(1u, 0)]
     [InlineData(2u, 1)]
-    public void A_join_under_a_members_number_is_refused_and_reported_unless_the_number_is_the_leaders(uint number, int reports)
+    public void A_join_with_a_members_id_is_rejected_and_is_reported_unless_the_id_is_the_leaders(uint number, int reports)
     {
         var desk = new Desk(3);
         Assert.Equal(OrderStatus.NumberTaken, desk.AskAroundOneRound(MemberOrder.JoinSelf(new NodeId(number), "other:1")));

@@ -23,7 +23,7 @@ public sealed class CallerTests
     [InlineData("role", OrderStatus.Denied)]
     [InlineData("user", OrderStatus.Unauthenticated)]
     [InlineData("password", OrderStatus.Unauthenticated)]
-    public void An_order_needs_the_right_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
+    public void An_admin_request_is_authorized_with_the_permissions_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
     {
         CallerMark admin = MarkOf("admin");
         Apply(withdrawn switch
@@ -74,7 +74,7 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public void A_session_is_opened_for_a_user_and_for_a_node_but_not_for_a_stranger()
+    public void A_session_is_opened_for_a_user_and_for_a_node_but_not_for_an_unauthenticated_client()
     {
         int before = _cluster[1].Node.Sessions;
         Open(default);

@@ -15,7 +15,7 @@ public sealed class EmptyMemberTests
     private static readonly NodeId Third = new(3);
 
     [Fact]
-    public void An_empty_voter_is_replaced_after_the_stated_time_as_often_as_it_happens()
+    public void An_empty_voter_is_replaced_after_the_configured_time_as_often_as_it_happens()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         for (int loss = 0; loss < 3; loss++)
@@ -29,7 +29,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void An_empty_voter_that_has_heard_of_a_later_term_is_replaced_too()
+    public void An_empty_voter_that_has_learned_of_a_later_term_is_replaced_too()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         cluster.Wipe(3);
@@ -39,7 +39,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void Without_the_setting_an_empty_voter_waits_for_a_person()
+    public void Without_the_setting_an_empty_voter_waits_for_an_operator()
     {
         var cluster = new AddressedCluster(voters: 3);
         AddressedCluster.Host empty = cluster.Wipe(3, Healing);
@@ -58,7 +58,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void The_time_begins_anew_after_a_silence_and_the_old_directory_may_return_in_it()
+    public void The_waiting_time_restarts_after_a_silence_and_the_old_directory_may_return_during_it()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         AddressedCluster.Host old = cluster[3], empty = cluster.Wipe(3);
@@ -73,7 +73,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void An_old_directory_that_returns_after_the_replacement_is_refused_and_kept()
+    public void An_old_directory_that_returns_after_the_replacement_is_rejected_and_keeps_its_data()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         AddressedCluster.Host old = cluster[3], replaced = cluster.Wipe(3);
@@ -118,7 +118,7 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void A_leader_without_the_setting_finishes_a_replacement_however_long_the_node_is_away()
+    public void A_leader_without_the_setting_finishes_a_replacement_however_long_the_node_is_unreachable()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         AddressedCluster.Host empty = BeginReplacement(cluster);

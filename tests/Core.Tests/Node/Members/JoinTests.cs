@@ -15,7 +15,7 @@ public sealed class JoinTests
     [InlineData(MemberAttributes.None)]
     [InlineData(MemberAttributes.ReadOnly)]
     [InlineData(MemberAttributes.Witness)]
-    public void An_empty_node_joins_as_what_its_file_says_and_no_failure_is_reported(MemberAttributes attributes)
+    public void An_empty_node_joins_with_the_attributes_in_its_file_and_no_failure_is_reported(MemberAttributes attributes)
     {
         var cluster = new AddressedCluster(3);
         AddressedCluster.Host joiner = cluster.StartLearner(4, attributes);
@@ -49,7 +49,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_learner_that_stalls_is_reported_once_by_the_leader_alone_and_then_removed_for_good()
+    public void A_learner_that_stalls_is_reported_once_by_the_leader_alone_and_then_permanently_removed()
     {
         AddressedCluster cluster = WithAbsentLearner();
         cluster.Run(seconds: 4);
@@ -63,7 +63,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_removed_node_is_refused_and_told_so_and_joins_by_an_operators_order_only()
+    public void A_removed_node_is_rejected_and_notified_and_joins_only_through_an_admin_request()
     {
         AddressedCluster cluster = WithAbsentLearner();
         cluster.Run(seconds: 60);
@@ -79,7 +79,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_node_that_gets_no_answer_reports_that_and_joins_when_it_gets_one()
+    public void A_node_that_gets_no_response_reports_that_and_joins_when_it_gets_one()
     {
         var cluster = new AddressedCluster(3);
         AddressedCluster.Host joiner = cluster.StartLearner(4);
@@ -94,7 +94,7 @@ public sealed class JoinTests
     [Theory]
     [InlineData("n2:1", OrderStatus.AddressTaken)]
     [InlineData("n4:1", OrderStatus.NotHeard)]
-    public void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_answer(string address, OrderStatus expected)
+    public void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, OrderStatus expected)
     {
         var cluster = new AddressedCluster(3);
         Assert.Equal(expected, cluster.Order(at: 1, MemberOrder.Join(N4, address)).Answer.Status);
@@ -105,7 +105,7 @@ public sealed class JoinTests
     [InlineData(3, 3u)]
     [InlineData(3, 1u)]
     [InlineData(1, 1u)]
-    public void A_follower_a_leader_and_a_lone_server_move_while_the_old_address_still_answers(int voters, uint moved)
+    public void A_follower_a_leader_and_a_lone_server_move_while_the_old_address_still_responds(int voters, uint moved)
     {
         var node = new NodeId(moved);
         var cluster = new AddressedCluster(voters, new Member(node, MembershipRole.Voter, Address: "new:1"));

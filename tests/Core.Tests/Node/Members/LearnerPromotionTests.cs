@@ -18,7 +18,7 @@ public sealed class LearnerPromotionTests
     [InlineData("1 2lpw", 0, "n1 (n2)")]
     [InlineData("1 2lp 3lpw", 0, "n1 +n2 +n3")]
     [InlineData("1 2lp 3lpw 4lpw", 0, "n1 n2 (n3) (n4)")]
-    public void Learners_heard_within_a_heartbeat_are_promoted_together_and_witnesses_only_as_a_minority(string members, int silentMs, string after)
+    public void Learners_that_responded_within_a_heartbeat_are_promoted_together_and_witnesses_only_as_a_minority(string members, int silentMs, string after)
     {
         var watch = new Watch(members);
         Membership before = watch.Leader.Raft.Membership;
@@ -27,7 +27,7 @@ public sealed class LearnerPromotionTests
     }
 
     [Fact]
-    public void A_learner_is_promoted_only_when_it_holds_the_present_members()
+    public void A_learner_is_promoted_only_when_it_holds_the_current_membership()
     {
         var watch = new Watch("1 2lp");
         watch.Leader.Change(new MembershipChange(N3, MembershipTarget.Learner));
@@ -37,7 +37,7 @@ public sealed class LearnerPromotionTests
     }
 
     [Fact]
-    public void A_promotion_that_has_to_wait_is_made_and_told_once_when_it_can_be()
+    public void A_promotion_that_has_to_wait_is_made_and_reported_once_when_it_becomes_possible()
     {
         var watch = new Watch("1 2 3lp");
         watch.Leader.Change(new MembershipChange(N4, MembershipTarget.Learner));
@@ -49,7 +49,7 @@ public sealed class LearnerPromotionTests
     }
 
     [Fact]
-    public void A_learner_that_answers_and_stays_behind_is_reported_once_after_half_of_its_time_and_removed_after_all()
+    public void A_learner_that_responds_but_stays_behind_is_reported_once_after_half_of_the_timeout_and_removed_at_its_end()
     {
         var watch = new Watch("1 2lp");
         watch.Leader.Propose(3);
@@ -67,7 +67,7 @@ public sealed class LearnerPromotionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void More_entries_or_more_bytes_of_a_snapshot_give_a_learner_its_whole_time_again(bool isSnapshot)
+    public void More_entries_or_more_bytes_of_a_snapshot_restart_a_learners_timeout(bool isSnapshot)
     {
         var watch = new Watch("1 2lp");
         watch.Leader.Propose(9);
@@ -110,7 +110,7 @@ public sealed class LearnerPromotionTests
     }
 
     [Fact]
-    public void A_witness_that_waits_for_servers_is_not_stale_and_a_silent_one_beside_it_is()
+    public void A_witness_that_waits_for_servers_is_not_stale_but_a_silent_one_is()
     {
         var watch = new Watch("1 2lpw 3lpw");
         watch.Tick(0);
@@ -121,7 +121,7 @@ public sealed class LearnerPromotionTests
     }
 
     [Fact]
-    public void A_follower_watches_no_learner_and_each_leader_counts_the_time_anew()
+    public void A_follower_watches_no_learner_and_each_leader_restarts_the_timeout()
     {
         var watch = new Watch("1 2 3lp");
         watch.Tick(101);

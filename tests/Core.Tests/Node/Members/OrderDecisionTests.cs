@@ -16,7 +16,7 @@ namespace DEngine.Core.Tests.Orders;
 public sealed class OrderDecisionTests
 {
     [Fact]
-    public void A_node_that_does_not_lead_names_its_leader_while_it_hears_from_it()
+    public void A_node_that_does_not_lead_names_its_leader_while_it_is_in_contact_with_it()
     {
         var desk = new Desk(new ScriptedRaft("1 2 3").Follow(term: 2), MemberOrder.Transfer(N3));
         Assert.Equal(new OrderAnswer(OrderStatus.NoLeader, N2, "n2:1"), desk.Ask());
@@ -25,7 +25,7 @@ public sealed class OrderDecisionTests
     }
 
     [Fact]
-    public void People_are_told_each_new_status_of_an_order_once()
+    public void Each_new_status_of_an_admin_request_is_reported_once()
     {
         var desk = new Desk("1 2 3", MemberOrder.Transfer(N3));
         desk.Ask();
@@ -49,7 +49,7 @@ public sealed class OrderDecisionTests
     [InlineData(5, OrderStatus.NotCaughtUp)]
     [InlineData(6, OrderStatus.NotHeard)]
     [InlineData(7, OrderStatus.NotMember)]
-    public void Leadership_is_handed_only_to_a_voter_with_data_that_counts_and_answers(uint id, OrderStatus status)
+    public void Leadership_is_handed_only_to_a_voter_with_data_that_counts_and_responds(uint id, OrderStatus status)
     {
         var desk = new Desk("1 2 3w 4l 5 6", MemberOrder.Transfer(new NodeId(id)));
         desk.Leader.HearOfRecovery(5);
@@ -62,7 +62,7 @@ public sealed class OrderDecisionTests
     [InlineData("1 2 3w", 1, 3, OrderStatus.Busy)]
     [InlineData("1 2l 3w", 1, 3, OrderStatus.LastVoter)]
     [InlineData("1 2 3w", 2, 2, OrderStatus.Done)]
-    public void A_leader_steps_down_for_another_server_that_answers(string members, uint named, uint answering, OrderStatus status) =>
+    public void A_leader_steps_down_for_another_server_that_responds(string members, uint named, uint answering, OrderStatus status) =>
         Assert.Equal(status, new Desk(members, MemberOrder.StepDown(new NodeId(named))).Confirm(answering).Status);
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class OrderDecisionTests
     [InlineData(5, OrderStatus.NotCaughtUp)]
     [InlineData(6, OrderStatus.NotHeard)]
     [InlineData(7, OrderStatus.NotJoined)]
-    public void A_learner_is_promoted_if_it_may_vote_answers_and_has_caught_up(uint id, OrderStatus status)
+    public void A_learner_is_promoted_if_it_may_vote_responds_and_has_caught_up(uint id, OrderStatus status)
     {
         var desk = new Desk("1 2 3lr 4l 5l 6l", MemberOrder.Change([new NodeId(id)], []));
         desk.Leader.Propose(3);
@@ -89,14 +89,14 @@ public sealed class OrderDecisionTests
     [InlineData("1 2 4!", new uint[] { 4 }, OrderStatus.Done, "n1 n2")]
     [InlineData("1 2", new uint[] { 1, 2 }, OrderStatus.LastVoter, "n1 n2")]
     [InlineData("1 2", new uint[] { 1 }, OrderStatus.Begun, "n1 n2")]
-    public void Members_are_removed_if_a_quorum_of_the_rest_answers_and_a_leader_hands_over_first(string members, uint[] ids, OrderStatus status, string after)
+    public void Members_are_removed_if_a_quorum_of_the_rest_responds_and_a_leader_hands_over_first(string members, uint[] ids, OrderStatus status, string after)
     {
         var desk = new Desk(members, MemberOrder.Change([], ids.Select(id => new NodeId(id))));
         Assert.Equal((status, after), (desk.Confirm(2).Status, desk.Leader.Raft.Membership.ToString()));
     }
 
     [Fact]
-    public void A_change_waits_if_the_quorum_that_has_confirmed_the_order_has_fallen_silent_since()
+    public void A_change_waits_if_the_quorum_that_confirmed_the_request_has_fallen_silent_since()
     {
         var desk = new Desk("1 2 3", MemberOrder.Change([], [N3]));
         desk.Ask();
@@ -110,14 +110,14 @@ public sealed class OrderDecisionTests
     [InlineData(3, null, OrderStatus.NotHeard)]
     [InlineData(3, "n3:1", OrderStatus.Done)]
     [InlineData(4, "n3:1", OrderStatus.AddressTaken)]
-    public void A_member_has_joined_if_it_is_at_the_ordered_address_or_answers_where_none_is_ordered(uint id, string? address, OrderStatus status) =>
+    public void A_member_has_joined_if_it_is_at_the_requested_address_or_responds_when_no_address_is_requested(uint id, string? address, OrderStatus status) =>
         Assert.Equal(status, new Desk("1 2 3", MemberOrder.Join(new NodeId(id), address)).Confirm(2).Status);
 
     [Theory]
     [InlineData(false, false, false, MemberAttributes.None)]
     [InlineData(true, true, false, MemberAttributes.ReadOnly)]
     [InlineData(false, true, true, MemberAttributes.Promotable | MemberAttributes.Witness)]
-    public void A_node_joins_as_what_it_says_when_it_has_answered_a_probe_and_is_connected_at_its_address(
+    public void A_node_joins_with_the_attributes_that_it_reports_once_it_has_responded_to_a_probe_and_is_connected_at_its_address(
         bool isReadOnly, bool isPromotable, bool isWitness, MemberAttributes attributes)
     {
         var desk = new Desk("1 2 3a", MemberOrder.Join(N4, null));
@@ -134,7 +134,7 @@ public sealed class OrderDecisionTests
     [InlineData(3, "other:1", false, OrderStatus.NumberTaken)]
     [InlineData(3, "new:1", true, OrderStatus.NumberTaken)]
     [InlineData(3, "new:1", false, OrderStatus.Begun)]
-    public void A_node_is_probed_at_the_ordered_address_and_must_give_that_as_its_own_and_a_member_its_directory(
+    public void A_node_is_probed_at_the_requested_address_and_must_confirm_that_address_and_a_member_also_its_directory(
         uint id, string said, bool isWiped, OrderStatus status)
     {
         var node = new NodeId(id);
@@ -172,7 +172,7 @@ public sealed class OrderDecisionTests
     [InlineData(2, "n2:1", OrderStatus.Done, false)]
     [InlineData(3, "new:1", OrderStatus.WasRemoved, true)]
     [InlineData(4, "new:1", OrderStatus.NotHeard, false)]
-    public void A_node_neither_moves_a_member_nor_comes_back_by_itself_and_the_leader_reports_that(uint id, string address, OrderStatus status, bool isTold)
+    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(uint id, string address, OrderStatus status, bool isTold)
     {
         var desk = new Desk("1 2 3!", MemberOrder.JoinSelf(new NodeId(id), address));
         if (id > 1) desk.Leader.Admits(id, Wiped, MessageKind.OrderRequest);
@@ -187,7 +187,7 @@ public sealed class OrderDecisionTests
     [InlineData("1l 2", false, false, false, false)]
     [InlineData("1lr 2", false, true, false, false)]
     [InlineData("1lpw 2", false, false, true, true)]
-    public void A_probe_is_answered_with_what_the_file_says_and_as_a_witness_where_data_is_lacking(
+    public void A_probe_response_has_the_attributes_from_the_file_and_marks_a_node_without_data_as_a_witness(
         string listed, bool lacksData, bool isReadOnly, bool isPromotable, bool isWitness)
     {
         var n1 = new ScriptedRaft("2 3", listed, log: [Noop(1, 1) with { Kind = lacksData ? EntryKind.Omitted : EntryKind.Noop }]);

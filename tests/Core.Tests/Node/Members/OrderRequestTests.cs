@@ -15,7 +15,7 @@ public sealed class OrderRequestTests
     private static readonly MemberOrder Order = MemberOrder.Transfer(N3);
 
     [Fact]
-    public void A_request_without_a_token_is_repeated_each_heartbeat_and_given_up_after_an_election_timeout()
+    public void A_request_without_a_token_is_retried_each_heartbeat_and_given_up_after_an_election_timeout()
     {
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
@@ -31,7 +31,7 @@ public sealed class OrderRequestTests
     }
 
     [Fact]
-    public void A_request_with_a_token_goes_once_and_may_have_acted_if_no_answer_comes()
+    public void A_request_with_a_token_is_sent_once_and_may_have_acted_if_no_response_arrives()
     {
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 2050);
@@ -53,7 +53,7 @@ public sealed class OrderRequestTests
     [InlineData(9, OrderStatus.NoLeader, true)]
     [InlineData(9, OrderStatus.Busy, false)]
     [InlineData(0, OrderStatus.NoLeader, false)]
-    public void An_order_may_have_acted_if_a_token_was_used_or_was_not_looked_at(ulong token, OrderStatus status, bool mayHaveActed)
+    public void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, OrderStatus status, bool mayHaveActed)
     {
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 100);
@@ -69,7 +69,7 @@ public sealed class OrderRequestTests
     [InlineData(2, 50, true)]
     [InlineData(2, 49, false)]
     [InlineData(3, 50, false)]
-    public void Only_the_answer_of_the_asked_node_to_the_present_request_counts(uint from, ulong id, bool counts)
+    public void Only_the_addressed_nodes_response_to_the_current_request_counts(uint from, ulong id, bool counts)
     {
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 9000);
@@ -79,7 +79,7 @@ public sealed class OrderRequestTests
     }
 
     [Fact]
-    public void An_order_follows_a_hint_to_a_leader_that_is_no_member_here()
+    public void An_admin_request_follows_a_hint_to_a_leader_that_is_not_a_known_member()
     {
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
@@ -127,7 +127,7 @@ public sealed class OrderRequestTests
     [Theory]
     [InlineData(OrderStatus.Done, 0)]
     [InlineData(OrderStatus.WasRemoved, 1)]
-    public void After_a_final_answer_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_refusal(OrderStatus status, int reports)
+    public void After_a_final_response_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_rejection(OrderStatus status, int reports)
     {
         var carrier = new Carrier(new ScriptedRaft("new 1l 2"));
         carrier.Tick(0);
@@ -144,7 +144,7 @@ public sealed class OrderRequestTests
     [InlineData("new 1l 2", false, 1)]
     [InlineData("new 1l 2", true, 0)]
     [InlineData("1l 2", false, 0)]
-    public void An_attempt_to_join_that_runs_out_is_reported_by_a_node_that_has_neither_a_cluster_nor_a_leader(string members, bool hasLeader, int reports)
+    public void An_attempt_to_join_that_times_out_is_reported_by_a_node_that_has_neither_a_cluster_nor_a_leader(string members, bool hasLeader, int reports)
     {
         var carrier = new Carrier(new ScriptedRaft(members));
         carrier.Tick(0);
@@ -156,7 +156,7 @@ public sealed class OrderRequestTests
     }
 
     [Fact]
-    public void The_refusal_of_an_operators_order_is_no_failure_to_join()
+    public void The_rejection_of_an_operators_request_is_not_reported_as_a_failure_to_join()
     {
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
@@ -166,7 +166,7 @@ public sealed class OrderRequestTests
     }
 
     [Fact]
-    public void An_answer_that_comes_after_the_deadline_does_not_keep_the_order()
+    public void A_response_after_the_deadline_does_not_keep_the_admin_request_pending()
     {
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 500);

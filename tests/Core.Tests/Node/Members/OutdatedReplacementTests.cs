@@ -9,7 +9,7 @@ public sealed class OutdatedReplacementTests
 {
     /// <summary>A node also stops requesting votes once any member has notified it that its directory is not the member's.</summary>
     [Fact]
-    public void Replace_names_the_old_program_of_a_node_that_asks_for_no_votes()
+    public void Replace_reports_the_outdated_release_of_a_node_that_requests_no_votes()
     {
         var cluster = new AddressedCluster(voters: 3);
         var n3 = new NodeId(3);

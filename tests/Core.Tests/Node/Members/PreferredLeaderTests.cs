@@ -90,7 +90,7 @@ public sealed class PreferredLeaderTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_transfer_order_suspends_the_preference_for_the_stated_time(uint target)
+    public void A_transfer_request_suspends_the_preference_for_the_configured_time(uint target)
     {
         var cluster = AddressedCluster.With(voters: 3, (_, options) => options with { PreferredLeaders = [N1], PreferenceSuspension = TimeSpan.FromMinutes(1) });
         if (target == 1) Assert.Equal(OrderStatus.Done, cluster.Order(at: 1, MemberOrder.Transfer(N2)).Answer.Status);
@@ -103,7 +103,7 @@ public sealed class PreferredLeaderTests
     }
 
     [Fact]
-    public void A_node_that_steps_down_in_order_to_stop_neither_suspends_the_preference_nor_gets_leadership_back()
+    public void A_node_that_steps_down_before_it_stops_neither_suspends_the_preference_nor_gets_leadership_back()
     {
         AddressedCluster cluster = Preferring(1);
         PendingOrder order = cluster[1].Node.StepDownBeforeStop(cluster.Now + TimeSpan.FromSeconds(5));

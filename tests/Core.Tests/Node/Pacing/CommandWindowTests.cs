@@ -31,7 +31,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void A_busy_state_machine_leaves_room_in_the_session_for_other_writes()
+    public void A_busy_state_machine_leaves_capacity_in_the_session_for_other_writes()
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
         OpenWindow(cluster, cluster.Leader);
@@ -58,7 +58,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void Two_busy_state_machines_share_the_session_equally_and_leave_room_for_puts()
+    public void Two_busy_state_machines_share_the_session_equally_and_leave_capacity_for_puts()
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
         Host leader = cluster.Leader;

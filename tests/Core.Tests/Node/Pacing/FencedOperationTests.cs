@@ -13,7 +13,7 @@ public sealed class FencedOperationTests
     private readonly TimedCluster _cluster = new();
 
     [Fact]
-    public void A_fenced_write_is_taken_in_its_term_and_in_no_later_one_of_the_same_node()
+    public void A_fenced_write_is_accepted_in_its_term_and_in_no_later_one_of_the_same_node()
     {
         (Host first, long term) = (_cluster.Leader, _cluster.Term);
         Assert.Equal(OperationOutcome.Applied, OutcomeOf(first.Put(term)));
@@ -28,7 +28,7 @@ public sealed class FencedOperationTests
     [InlineData(false, 0)]
     [InlineData(true, 0)]
     [InlineData(false, 5)]
-    public void Fenced_writes_under_way_when_the_term_ends_are_never_forwarded_and_end_exactly(bool isCutOff, byte checkMs)
+    public void Fenced_writes_in_flight_when_the_term_ends_are_never_forwarded_and_get_accurate_outcomes(bool isCutOff, byte checkMs)
     {
         Host first = _cluster.Leader;
         Call[] calls = first.Burst(400, applyMs: (byte)(5 - checkMs), checkMs, fence: _cluster.Term);
@@ -55,7 +55,7 @@ public sealed class FencedOperationTests
     [InlineData("transfer")]
     [InlineData("step down")]
     [InlineData("remove")]
-    public void An_order_that_takes_leadership_away_ends_the_service_and_waits_for_it(string verb)
+    public void An_admin_request_that_takes_leadership_away_ends_the_service_and_waits_for_it(string verb)
     {
         (Host leader, Host asked, object service) = (_cluster.Leader, _cluster.Follower, new object());
         _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
@@ -78,7 +78,7 @@ public sealed class FencedOperationTests
     }
 
     [Fact]
-    public void A_service_may_run_again_when_the_order_has_been_given_up()
+    public void A_service_may_run_again_when_the_admin_request_has_been_given_up()
     {
         (Host leader, object service) = (_cluster.Leader, new object());
         _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);

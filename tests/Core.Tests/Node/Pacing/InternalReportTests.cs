@@ -23,7 +23,7 @@ public sealed class InternalReportTests
     }
 
     [Fact]
-    public void A_follower_that_forwards_a_write_of_a_client_is_told_of_each_commit()
+    public void A_follower_that_forwards_a_write_of_a_client_is_notified_of_each_commit()
     {
         _cluster.Run(seconds: 2);
         _cluster.RunUntilAnswered(_cluster.Follower.Put());

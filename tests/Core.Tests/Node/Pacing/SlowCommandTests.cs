@@ -44,7 +44,7 @@ public sealed class SlowCommandTests
     }
 
     [Fact]
-    public void What_cannot_be_applied_in_time_is_refused_as_soon_as_the_cost_is_known()
+    public void Commands_that_cannot_be_applied_in_time_are_rejected_as_soon_as_their_cost_is_known()
     {
         Call[] first = _cluster.Follower.Burst(5000, applyMs: 5);
         _cluster.Run(seconds: 0.15);
@@ -79,7 +79,7 @@ public sealed class SlowCommandTests
     }
 
     [Fact]
-    public void Commands_of_the_store_read_no_clock_each()
+    public void Commands_of_the_store_do_not_each_read_the_clock()
     {
         Host leader = _cluster.Leader;
         _cluster.RunUntilAnswered([.. Enumerable.Range(0, 1000).Select(_ => leader.Put())]);
@@ -103,7 +103,7 @@ public sealed class SlowCommandTests
     }
 
     [Fact]
-    public void Commands_that_wait_for_a_leader_are_not_called_overloaded()
+    public void Commands_that_wait_for_a_leader_are_not_reported_as_overloaded()
     {
         foreach (Host host in _cluster.Hosts) host.IsCutOff = true;
         _cluster.Run(seconds: 3);
@@ -119,7 +119,7 @@ public sealed class SlowCommandTests
     }
 
     [Fact]
-    public void A_leader_refuses_the_backlog_of_a_sender_that_holds_nothing_back()
+    public void A_leader_rejects_the_backlog_of_a_sender_that_does_not_pace_itself()
     {
         Host leader = _cluster.Leader;
         _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 5));

@@ -29,7 +29,7 @@ public sealed class QuotaCheckTests
     }
 
     [Fact]
-    public void A_write_waits_while_those_in_flight_may_use_up_its_quota_and_is_refused_once_they_have()
+    public void A_write_waits_while_those_in_flight_may_use_up_its_quota_and_is_rejected_once_they_have()
     {
         Limit(keys: 1);
         Assert.Equal(RejectionCause.QuotaUndecided, Put("a/1", sequence: 1));
@@ -43,7 +43,7 @@ public sealed class QuotaCheckTests
     }
 
     [Fact]
-    public void No_quota_refuses_the_repeat_of_an_applied_write()
+    public void No_quota_rejects_the_retry_of_an_applied_write()
     {
         Put("a/1", sequence: 1);
         Submit(new StoreCommand.Transact(Txn.Do(Txn.Delete("a/1"))).Encode().Fill(_session, 2, 0));

@@ -37,7 +37,7 @@ public sealed class FollowerDigestTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_notice_of_another_term_is_not_answered(long term)
+    public void A_notice_of_another_term_gets_no_response(long term)
     {
         ScriptedNode node = Following(entries: 1);
         node.Follow(2, term: 2);
@@ -47,7 +47,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void A_witness_compares_nothing_neither_what_it_is_asked_nor_what_has_waited()
+    public void A_witness_compares_neither_new_notices_nor_waiting_ones()
     {
         ScriptedNode node = Following(entries: 1, change: MayBeWitness);
         node.Receive(2, new DigestNotice(1, 2, Other, ByMajority: false));
@@ -57,7 +57,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void A_follower_that_asks_is_told_the_digest_if_there_is_one_and_its_own_counts_for_nothing()
+    public void A_follower_that_asks_gets_the_digest_if_there_is_one_and_its_own_digest_is_ignored()
     {
         ScriptedNode node = Following(entries: 1);
         node.Receive(3, new DigestNotice(1, 1, Other, ByMajority: true));
@@ -76,7 +76,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void The_first_notice_that_is_ahead_waits_for_its_entry_and_is_answered_once()
+    public void The_first_notice_that_is_ahead_waits_for_its_entry_and_gets_one_response()
     {
         ScriptedNode node = Following();
         node.Append(5);
@@ -91,7 +91,7 @@ public sealed class FollowerDigestTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_notice_that_waits_ends_with_its_term_and_makes_way_for_the_next_leaders(bool isToldAgain)
+    public void A_waiting_notice_ends_with_its_term_and_does_not_block_one_from_the_next_leader(bool isToldAgain)
     {
         ScriptedNode node = Following();
         node.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));
@@ -103,7 +103,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void A_notice_that_waits_is_not_answered_when_the_leader_is_gone()
+    public void A_waiting_notice_gets_no_response_when_the_leader_is_gone()
     {
         ScriptedNode node = Following();
         node.Append();
@@ -116,7 +116,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void Another_digest_says_nothing_where_the_logs_are_not_known_to_agree()
+    public void A_different_digest_is_ignored_where_the_logs_are_not_known_to_agree()
     {
         ScriptedNode node = Following(entries: 1);
         node.Follow(3, term: 2);
@@ -125,7 +125,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void Another_digest_shuts_the_gate_at_once_until_a_majority_confirms_the_highest_entry_in_doubt()
+    public void A_different_digest_closes_the_gate_immediately_until_a_majority_confirms_the_highest_mismatched_entry()
     {
         ScriptedNode node = Following(entries: 4);
         node.Receive(2, new DigestNotice(1, 2, Other, ByMajority: false));
@@ -147,7 +147,7 @@ public sealed class FollowerDigestTests
     [InlineData(1, 0)]
     [InlineData(2, 0)]
     [InlineData(3, 3)]
-    public void What_a_majority_has_confirmed_stays_confirmed(long differsAt, long doubt)
+    public void An_index_that_a_majority_has_confirmed_stays_confirmed(long differsAt, long doubt)
     {
         ScriptedNode node = Following(entries: 3);
         foreach (long index in (long[])[2, 1]) node.Receive(2, new DigestNotice(1, index, node.DigestAt(index), ByMajority: true));
@@ -156,7 +156,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void A_follower_that_is_said_to_differ_serves_again_when_a_majority_of_those_it_asks_has_its_digest()
+    public void A_follower_that_is_reported_to_differ_serves_again_when_a_majority_of_those_it_asks_has_its_digest()
     {
         ScriptedNode node = Accused(voters: 5);
         ulong own = node.DigestAt(2);
@@ -169,7 +169,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void A_follower_stops_when_a_majority_has_one_other_digest_and_a_repeated_notice_forgets_no_answer()
+    public void A_follower_stops_when_a_majority_has_one_other_digest_and_a_repeated_notice_discards_no_response()
     {
         ScriptedNode node = Accused(voters: 5);
         node.Receive(3, new DigestReport(1, 2, Other));
@@ -179,7 +179,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void Answers_about_one_entry_do_not_count_for_the_next_one_that_is_asked_about()
+    public void Responses_about_one_entry_do_not_count_for_the_next_one_that_is_asked_about()
     {
         ScriptedNode node = Accused(voters: 5);
         node.Receive(3, new DigestReport(1, 2, Other));
@@ -192,7 +192,7 @@ public sealed class FollowerDigestTests
     [InlineData(1, 1)]
     [InlineData(1, 3)]
     [InlineData(2, 2)]
-    public void An_answer_of_another_term_or_about_another_entry_decides_nothing(long term, long index)
+    public void A_response_from_another_term_or_about_another_entry_decides_nothing(long term, long index)
     {
         ScriptedNode node = Accused(voters: 3);
         node.Receive(3, new DigestReport(term, index, Other));
@@ -200,7 +200,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void An_answer_about_a_state_that_a_snapshot_has_replaced_decides_nothing()
+    public void A_response_about_a_state_that_a_snapshot_has_replaced_decides_nothing()
     {
         ScriptedNode node = Accused(voters: 3);
         node.Install(new LogPosition(1, 9));
@@ -209,7 +209,7 @@ public sealed class FollowerDigestTests
     }
 
     [Fact]
-    public void What_a_former_leader_has_said_is_no_voice_against_a_node_that_leads()
+    public void A_former_leaders_digest_does_not_count_against_a_node_that_now_leads()
     {
         ScriptedNode node = Accused(voters: 3);
         node.Elect();

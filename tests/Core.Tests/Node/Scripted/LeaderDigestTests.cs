@@ -19,7 +19,7 @@ public sealed class LeaderDigestTests
     private static readonly NodeOptions Options = Usual with { DigestInterval = Interval };
 
     [Fact]
-    public void A_leader_tells_every_peer_its_digest_at_intervals()
+    public void A_leader_sends_its_digest_to_every_peer_at_intervals()
     {
         ScriptedNode leader = Start(applied: 1);
         for (int i = 0; i < 2; i++)
@@ -34,7 +34,7 @@ public sealed class LeaderDigestTests
     }
 
     [Fact]
-    public void A_leader_says_up_to_where_a_majority_has_its_digest()
+    public void A_leader_announces_up_to_which_index_a_majority_has_its_digest()
     {
         ScriptedNode leader = Start(applied: 2);
         Agree(leader, 2, index: 1);
@@ -85,7 +85,7 @@ public sealed class LeaderDigestTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_new_member_is_compared_beside_the_others_or_in_the_place_of_one(bool replaces)
+    public void A_new_member_is_compared_in_addition_to_the_others_or_instead_of_the_one_that_it_replaces(bool replaces)
     {
         ScriptedNode leader = Start(applied: 1, Voters(3, Learner(4)), Usual with { DigestInterval = TimeSpan.FromSeconds(30) });
         MembershipChange[] changes = [new(new NodeId(5), MembershipTarget.Learner), new(new NodeId(4), MembershipTarget.Removed)];
@@ -100,7 +100,7 @@ public sealed class LeaderDigestTests
     }
 
     [Fact]
-    public void It_takes_a_majority_of_the_voters_to_confirm_and_those_that_agree_raise_no_doubt()
+    public void Confirmation_needs_a_majority_of_the_voters_and_agreeing_reports_cause_no_mismatch()
     {
         ScriptedNode leader = Start(applied: 3, Voters(5, Learner(6)));
         Agree(leader, 2, index: 3);
@@ -115,7 +115,7 @@ public sealed class LeaderDigestTests
     [InlineData(4u, 1)]
     [InlineData(9u, 1)]
     [InlineData(2u, 2)]
-    public void Another_digest_of_a_learner_or_a_stranger_or_at_an_entry_that_is_not_applied_raises_no_doubt(uint from, long index)
+    public void A_different_digest_from_a_learner_or_a_non_member_or_at_an_unapplied_entry_causes_no_mismatch(uint from, long index)
     {
         ScriptedNode leader = Start(applied: 1, Voters(3, Learner(4)));
         leader.Receive(from, new DigestReport(1, index, Other));
@@ -123,7 +123,7 @@ public sealed class LeaderDigestTests
     }
 
     [Fact]
-    public void A_voter_that_differs_puts_the_leader_in_doubt_until_a_majority_decides_and_is_told_then_and_at_every_comparison()
+    public void A_voter_that_differs_causes_a_mismatch_until_a_majority_decides_and_is_notified_then_and_at_every_comparison()
     {
         ScriptedNode leader = Start(applied: 3);
         leader.Receive(3, new DigestReport(1, 1, Other));
@@ -154,7 +154,7 @@ public sealed class LeaderDigestTests
     }
 
     [Fact]
-    public void A_leader_that_is_asked_tells_its_digest()
+    public void A_leader_reports_its_digest_when_asked()
     {
         ScriptedNode leader = Start(applied: 1);
         leader.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));

@@ -13,7 +13,7 @@ namespace DEngine.Core.Tests.Nodes.Scripted;
 public sealed class NodeCommandTests
 {
     [Fact]
-    public void Commands_of_one_run_are_answered_once_each_with_its_own_reply_when_the_run_is_published()
+    public void Each_command_of_a_run_gets_its_own_reply_once_when_the_run_is_published()
     {
         ScriptedNode leader = Leading();
         int[] sizes = [30, 1_500, 9_000];
@@ -33,7 +33,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void Replies_that_have_been_given_take_no_memory()
+    public void Replies_that_have_been_delivered_take_no_memory()
     {
         const int Bytes = 64 << 10;
         const int Runs = 32;
@@ -57,7 +57,7 @@ public sealed class NodeCommandTests
     [InlineData(0ul, 100ul, 1, CommandStatus.SessionWindowExceeded)]
     [InlineData(1ul, 3ul, 1, CommandStatus.SessionExpired)]
     [InlineData(0ul, 0ul, 1, CommandStatus.Malformed)]
-    public void A_client_hears_what_its_session_has_made_of_a_command(ulong otherSession, ulong sequence, byte command, CommandStatus expected)
+    public void A_client_gets_the_status_that_its_session_gave_the_command(ulong otherSession, ulong sequence, byte command, CommandStatus expected)
     {
         ScriptedNode leader = Leading(Usual with { Sessions = new SessionOptions { RememberedRepliesMax = 4 } });
         leader.Node.SubmitCommand(1, EntryKind.RegisterSession, default, leader.Now);
@@ -77,7 +77,7 @@ public sealed class NodeCommandTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void No_more_commands_wait_than_may(bool leads)
+    public void The_number_of_pending_commands_is_limited(bool leads)
     {
         var options = Usual with { PendingWritesMax = 2 };
         ScriptedNode node = leads ? Leading(options) : Following(options: options);
@@ -87,7 +87,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_node_that_is_full_of_writes_takes_renewals()
+    public void A_node_that_is_full_of_writes_accepts_renewals()
     {
         ScriptedNode node = Following(options: Usual with { PendingWritesMax = 4 });
         for (ulong token = 1; token <= 5; token++) node.Submit(token);
@@ -101,7 +101,7 @@ public sealed class NodeCommandTests
     [InlineData(true, 500, 30, 1)]
     [InlineData(false, 60, 40, 2)]
     [InlineData(false, 60, 41, 1)]
-    public void No_more_bytes_wait_than_may_but_for_a_single_command(bool leads, int first, int second, int taken)
+    public void The_bytes_of_pending_commands_are_limited_except_for_a_single_command(bool leads, int first, int second, int taken)
     {
         var options = Usual with { PendingWriteBytesMax = 100 };
         ScriptedNode node = leads ? Leading(options) : Following(options: options);
@@ -112,7 +112,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void Every_refusal_is_counted_and_one_in_an_election_timeout_is_told()
+    public void Every_rejection_is_counted_and_one_per_election_timeout_is_reported()
     {
         ScriptedNode leader = Leading(Usual with { PendingWritesMax = 1 });
         leader.Submit(1);
@@ -126,7 +126,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_node_that_knows_no_leader_refuses_a_command() => AssertRefuses(new ScriptedNode(), CommandStatus.NoLeader);
+    public void A_node_that_knows_no_leader_rejects_a_command() => AssertRefuses(new ScriptedNode(), CommandStatus.NoLeader);
 
     [Fact]
     public void A_follower_needs_a_link_to_the_leader_and_to_no_other()
@@ -152,7 +152,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_leader_that_hands_over_refuses_a_command()
+    public void A_leader_that_is_handing_over_rejects_a_command()
     {
         ScriptedNode leader = Leading();
         Assert.True(leader.Node.TransferLeadership(new NodeId(2), leader.Now));
@@ -160,7 +160,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_node_that_stops_refuses_a_command()
+    public void A_node_that_is_stopping_rejects_a_command()
     {
         ScriptedNode leader = Leading();
         leader.Node.BeginStopping(leader.Now);
@@ -168,7 +168,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_node_in_doubt_refuses_a_command()
+    public void A_node_with_an_unresolved_digest_mismatch_rejects_a_command()
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Doubt();
@@ -176,7 +176,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void An_abandoned_node_refuses_a_command()
+    public void An_abandoned_node_rejects_a_command()
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Abandon();
@@ -188,7 +188,7 @@ public sealed class NodeCommandTests
         AssertRefuses(Leading(), CommandStatus.Malformed, EchoMachine.Unknown);
 
     [Fact]
-    public void A_follower_leaves_it_to_the_leader_whether_there_is_room_for_a_command_and_whether_it_can_be_applied()
+    public void A_follower_leaves_it_to_the_leader_whether_there_is_space_for_a_command_and_whether_it_can_be_applied()
     {
         ScriptedNode follower = Following();
         follower.Node.IsStorageFull = true;
@@ -199,7 +199,7 @@ public sealed class NodeCommandTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_a_leader_has_proposed_is_unknown_when_it_leads_no_more(bool hasTermEnded)
+    public void The_outcome_of_proposed_commands_is_unknown_when_the_leader_steps_down(bool hasTermEnded)
     {
         ScriptedNode leader = Leading();
         leader.Submit(1);
@@ -213,7 +213,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_command_that_comes_in_the_pass_in_which_the_node_is_elected_is_answered_by_its_own_entry()
+    public void A_command_that_arrives_in_the_pass_in_which_the_node_is_elected_gets_the_reply_of_its_own_entry()
     {
         var leader = new ScriptedNode();
         leader.Elect();
@@ -224,7 +224,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_leader_that_has_come_into_doubt_gives_no_reply()
+    public void A_leader_with_an_unresolved_digest_mismatch_gives_no_reply()
     {
         ScriptedNode leader = Leading();
         leader.Submit(1);

@@ -10,7 +10,7 @@ namespace DEngine.Core.Tests.Nodes.Scripted;
 public sealed class NodeForwardingTests
 {
     [Fact]
-    public void A_follower_hands_a_command_to_the_leader_and_its_answer_to_the_client_once()
+    public void A_follower_forwards_a_command_to_the_leader_and_its_response_to_the_client_once()
     {
         ScriptedNode follower = Following();
         follower.Submit(7);
@@ -30,7 +30,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void An_answer_of_a_node_that_was_not_asked_is_refused_and_told()
+    public void A_response_from_a_node_that_was_not_asked_is_rejected_and_reported()
     {
         ScriptedNode follower = Following();
         ulong id = Forward(follower);
@@ -48,7 +48,7 @@ public sealed class NodeForwardingTests
     [InlineData(CommandStatus.SessionExpired, 4L, CommandStatus.SessionExpired)]
     [InlineData(CommandStatus.SessionExpired, 5L, CommandStatus.Unknown)]
     [InlineData(CommandStatus.SessionExpired, null, CommandStatus.Unknown)]
-    public void A_refusal_by_a_session_is_passed_on_only_if_it_holds_for_every_copy(CommandStatus said, long? lastUseBefore, CommandStatus expected)
+    public void A_rejection_by_a_session_is_passed_on_only_if_it_holds_for_every_copy(CommandStatus said, long? lastUseBefore, CommandStatus expected)
     {
         ScriptedNode follower = Following(entries: 3);
         ulong id = Forward(follower);
@@ -58,7 +58,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void A_node_that_is_no_member_cannot_tell_that_a_session_was_gone_for_every_copy()
+    public void A_non_member_cannot_determine_that_a_session_was_gone_for_every_copy()
     {
         ScriptedNode follower = Following(entries: 3);
         ulong id = Forward(follower);
@@ -68,7 +68,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void A_command_that_the_leader_does_not_answer_in_time_is_unknown()
+    public void The_outcome_of_a_command_is_unknown_if_the_leader_does_not_respond_in_time()
     {
         ScriptedNode follower = Following();
         Forward(follower);
@@ -107,7 +107,7 @@ public sealed class NodeForwardingTests
     [InlineData(true, 0)]
     [InlineData(true, 2)]
     [InlineData(false, 1)]
-    public void A_command_that_is_meant_for_another_leader_is_neither_proposed_nor_handed_on(bool leads, long term)
+    public void A_command_that_is_meant_for_another_leader_is_neither_proposed_nor_forwarded(bool leads, long term)
     {
         ScriptedNode node = leads ? Leading() : Following(entries: 1);
         Receive(node, id: 5, term);
@@ -116,7 +116,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void A_command_that_was_refused_is_not_proposed_when_its_frame_comes_again()
+    public void A_command_that_was_rejected_is_not_proposed_when_its_frame_arrives_again()
     {
         ScriptedNode leader = Leading();
         leader.Node.IsStorageFull = true;
@@ -128,7 +128,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void A_second_copy_that_cannot_be_taken_is_unknown_since_the_first_may_be_applied()
+    public void A_second_copy_that_cannot_be_accepted_has_an_unknown_outcome_because_the_first_may_be_applied()
     {
         ScriptedNode leader = Leading(Usual with { PendingWritesMax = 1 });
         Receive(leader, id: 5, term: 1);
@@ -137,7 +137,7 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
-    public void A_leader_that_stops_refuses_a_forwarded_command()
+    public void A_leader_that_is_stopping_rejects_a_forwarded_command()
     {
         ScriptedNode leader = Leading();
         leader.Node.BeginStopping(leader.Now);

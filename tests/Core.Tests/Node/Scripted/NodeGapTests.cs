@@ -15,7 +15,7 @@ public sealed class NodeGapTests
     private static readonly TimeSpan Interval = Usual.Raft.ElectionTimeoutMin;
 
     [Fact]
-    public void All_peers_are_asked_at_the_start_and_after_every_election_timeout()
+    public void All_peers_are_asked_at_startup_and_after_every_election_timeout()
     {
         ScriptedNode node = Damaged("1:5 1:6");
         Assert.Equal((true, 6L), (node.Node.IsFilling, node.Node.ReadableIndex));
@@ -47,7 +47,7 @@ public sealed class NodeGapTests
     [Theory]
     [InlineData("1:5", "1:4")]
     [InlineData("1:5, 1:9", "1:9 1:4")]
-    public void A_peer_that_knows_a_part_of_a_gap_is_asked_for_the_rest_at_once(string pieces, string askedLater)
+    public void A_peer_that_knows_a_part_of_a_gap_is_immediately_asked_for_the_rest(string pieces, string askedLater)
     {
         ScriptedNode node = Damaged(pieces);
         Answer(node, "1:19 1:20");
@@ -87,7 +87,7 @@ public sealed class NodeGapTests
     [Theory]
     [InlineData(EntryKind.Membership)]
     [InlineData(EntryKind.Omitted)]
-    public void An_answer_with_members_that_cannot_be_read_or_without_data_fills_nothing(EntryKind kind)
+    public void A_response_with_an_unreadable_membership_or_without_data_fills_nothing(EntryKind kind)
     {
         ScriptedNode node = Damaged("1:4");
         Entry[] entries = [new Entry(Position("1:3"), kind, kind == EntryKind.Membership ? new byte[3] : default)];
@@ -109,7 +109,7 @@ public sealed class NodeGapTests
     [Theory]
     [InlineData("1:2 1:3 1:4", "1:2 1:3 1:4 1:5 1:6 1:7")]
     [InlineData("1:2 1:3 1:4 1:5 1:6 1:7", "1:2 1:3 1:4")]
-    public void Of_the_earlier_gaps_that_are_closed_an_accepted_loss_keeps_the_furthest(string first, string second)
+    public void An_accepted_loss_keeps_the_furthest_of_the_earlier_gaps_that_are_closed(string first, string second)
     {
         ScriptedNode node = Damaged("1:4, 1:7, 1:11");
         Answer(node, first);
@@ -118,7 +118,7 @@ public sealed class NodeGapTests
     }
 
     [Fact]
-    public void What_was_joined_under_a_leader_that_gave_nothing_is_kept_for_an_accepted_loss()
+    public void Entries_repaired_under_a_leader_that_sent_no_entries_are_kept_for_an_accepted_loss()
     {
         ScriptedNode node = Damaged("1:4", mayBeFilled: false);
         node.Follow(2, term: 4);
@@ -132,7 +132,7 @@ public sealed class NodeGapTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_was_joined_is_forgotten_when_a_leader_gives_an_entry(bool hasPassEnded)
+    public void Repaired_entries_are_forgotten_when_a_leader_sends_an_entry(bool hasPassEnded)
     {
         ScriptedNode node = Damaged("1:5, 1:9");
         Answer(node, "1:2 1:3 1:4 1:5");
@@ -144,7 +144,7 @@ public sealed class NodeGapTests
     }
 
     [Fact]
-    public void An_answer_in_the_pass_in_which_a_leader_gives_an_entry_fills_nothing()
+    public void A_response_in_the_pass_in_which_a_leader_sends_an_entry_fills_nothing()
     {
         ScriptedNode node = Damaged("1:5");
         node.Follow(2, term: 4);
@@ -155,7 +155,7 @@ public sealed class NodeGapTests
     }
 
     [Fact]
-    public void A_leaders_snapshot_ends_the_filling()
+    public void A_leaders_snapshot_ends_the_repair()
     {
         ScriptedNode node = Damaged("1:5, 1:9");
         node.Follow(2, term: 4);
@@ -165,7 +165,7 @@ public sealed class NodeGapTests
     }
 
     [Fact]
-    public void The_end_of_the_recovery_ends_the_filling()
+    public void The_end_of_the_recovery_ends_the_repair()
     {
         ScriptedNode node = Damaged("1:5");
         node.Follow(2, term: 4);
@@ -180,7 +180,7 @@ public sealed class NodeGapTests
     [InlineData("1:7", 1_000, "1:5 1:6")]
     [InlineData("1:7", 1, "1:6")]
     [InlineData("2:7", 1_000, null)]
-    public void A_peer_is_told_what_precedes_an_entry_in_the_log_or_behind_a_gap(string anchor, int bytesMax, string? expected)
+    public void A_peer_is_sent_the_entries_before_its_anchor_from_the_log_or_from_after_a_gap(string anchor, int bytesMax, string? expected)
     {
         ScriptedNode node = Damaged("1:5 1:6 1:7", options: new RaftOptions { AppendBytesMax = bytesMax });
         node.Receive(3, new FillRequest(Position(anchor), 1));

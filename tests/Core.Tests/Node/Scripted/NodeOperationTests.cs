@@ -11,7 +11,7 @@ public sealed class NodeOperationTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void An_operation_opens_a_session_and_is_answered_with_its_reply()
+    public void An_operation_opens_a_session_and_completes_with_its_reply()
     {
         ScriptedNode leader = Leading();
         Submit(leader, Long);
@@ -36,7 +36,7 @@ public sealed class NodeOperationTests
     }
 
     [Fact]
-    public void An_operation_that_is_cancelled_is_answered_in_that_pass()
+    public void A_cancelled_operation_completes_in_the_same_pass()
     {
         var node = new ScriptedNode();
         Submit(node, Long);
@@ -60,7 +60,7 @@ public sealed class NodeOperationTests
     }
 
     [Fact]
-    public void The_pause_after_an_attempt_without_an_answer_begins_when_that_is_given_up()
+    public void The_pause_after_an_attempt_without_a_response_begins_when_the_attempt_times_out()
     {
         ScriptedNode follower = Following();
         Submit(follower, Long);
@@ -73,7 +73,7 @@ public sealed class NodeOperationTests
     }
 
     [Fact]
-    public void A_node_that_waits_to_be_added_refuses_an_operation_at_once()
+    public void A_node_that_waits_to_be_added_rejects_an_operation_immediately()
     {
         var node = new ScriptedNode(members: new Membership(Voters(3).Members[1..].ToArray()));
         Submit(node, Long);
@@ -81,7 +81,7 @@ public sealed class NodeOperationTests
     }
 
     [Fact]
-    public void A_node_that_was_removed_refuses_an_operation_at_once()
+    public void A_removed_node_rejects_an_operation_immediately()
     {
         ScriptedNode follower = Following();
         follower.Remove();
@@ -101,7 +101,7 @@ public sealed class NodeOperationTests
 
     /// <summary>A node that has lost a log file stops this way, and saves what it has applied so far. A later write would be in no file.</summary>
     [Fact]
-    public void A_node_that_stops_answers_the_operations_that_wait_and_refuses_later_ones()
+    public void A_node_that_is_stopping_completes_the_waiting_operations_and_rejects_later_ones()
     {
         ScriptedNode leader = Leading();
         Submit(leader, Long);

@@ -28,7 +28,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void The_network_knows_the_peers_from_the_start_and_a_new_one_from_the_pass_that_brings_it()
+    public void The_network_knows_the_peers_from_startup_and_a_new_one_from_the_pass_that_adds_it()
     {
         var node = new ScriptedNode(members: Voters(2, Learner(3) with { Address = "three:1" }));
         Assert.NotNull(node.Routes);
@@ -67,7 +67,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_promise_of_what_is_durable_leaves_in_the_pass_that_makes_it()
+    public void A_promise_of_what_is_already_durable_is_sent_in_the_same_pass()
     {
         ScriptedNode node = Following(entries: 1);
         node.Append(0);
@@ -76,7 +76,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_promise_that_has_left_does_not_leave_again_with_a_later_one()
+    public void A_promise_that_was_sent_is_not_sent_again_with_a_later_one()
     {
         ScriptedNode node = Following(entries: 1);
         node.Receive(3, new VoteRequest(2, node.Raft.Log.Last, LeadershipTransfer: true));
@@ -89,7 +89,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_batch_is_the_disks_until_its_ticket_is_back_and_is_used_again_then()
+    public void A_batch_belongs_to_the_disk_until_its_ticket_returns_and_is_then_reused()
     {
         ScriptedNode node = Following();
         node.Append();
@@ -105,7 +105,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_pass_applies_so_many_entries_at_most_and_the_next_follows_at_once()
+    public void A_pass_applies_a_limited_number_of_entries_and_the_next_pass_follows_immediately()
     {
         ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 2 });
         node.Append(3);
@@ -133,7 +133,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void Members_are_told_once_when_they_are_committed_and_never_those_that_a_new_directory_was_given()
+    public void A_membership_is_reported_once_when_it_is_committed_and_the_initial_one_is_never_reported()
     {
         ScriptedNode node = Following(members: new Membership(Voters(3).Members.ToArray(), isInitial: true));
         node.Append(Voters(4));
@@ -154,7 +154,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void Peers_do_not_wait_for_an_answer_while_the_node_applies()
+    public void Peers_do_not_wait_for_a_response_while_the_node_applies()
     {
         ScriptedNode node = Following();
         node.Append();
@@ -165,7 +165,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void What_has_arrived_counts_before_a_timeout_does()
+    public void Messages_that_have_arrived_are_processed_before_timeouts()
     {
         ScriptedNode node = Following();
         new NodePass(node.Node, new Port(node, () => node.Commit())).Run();

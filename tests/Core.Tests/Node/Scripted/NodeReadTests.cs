@@ -9,7 +9,7 @@ namespace DEngine.Core.Tests.Nodes.Scripted;
 public sealed class NodeReadTests
 {
     [Fact]
-    public void A_node_that_stops_says_so_to_every_read()
+    public void A_node_that_is_stopping_rejects_every_read_with_the_status_Stopping()
     {
         ScriptedNode leader = Leading();
         leader.Node.BeginStopping(leader.Now);
@@ -17,7 +17,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_node_in_doubt_serves_no_read_and_keeps_its_gate_shut()
+    public void A_node_with_an_unresolved_digest_mismatch_serves_no_read_and_keeps_its_gate_closed()
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Doubt();
@@ -47,7 +47,7 @@ public sealed class NodeReadTests
         new ScriptedNode(members: new Membership(Voters(3).Members[1..].ToArray())), eventual: ReadStatus.Ready, others: ReadStatus.NoLeader);
 
     [Fact]
-    public void No_more_reads_wait_than_may_and_each_is_answered_once()
+    public void The_number_of_pending_reads_is_limited_and_each_completes_once()
     {
         var node = new ScriptedNode(Usual with { PendingReadsMax = 2 });
         for (int pass = 0; pass < 3; pass++)
@@ -66,7 +66,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void The_reads_of_a_pass_share_one_question_to_the_leader_for_each_promise()
+    public void The_reads_of_a_pass_share_one_request_to_the_leader_for_each_consistency_level()
     {
         ScriptedNode follower = Following();
         for (ulong token = 1; token <= 4; token++) follower.Node.SubmitRead(token, token <= 2 ? ReadConsistency.Lease : ReadConsistency.Linearizable);
@@ -80,7 +80,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_read_is_not_served_by_the_answer_to_a_question_that_was_asked_before_it()
+    public void A_read_is_not_served_by_the_response_to_a_request_that_was_sent_before_it()
     {
         ScriptedNode follower = Following(entries: 1);
         ulong earlier = Ask(follower);
@@ -108,7 +108,7 @@ public sealed class NodeReadTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_confirmed_read_is_refused_by_a_node_that_has_come_into_doubt_or_was_removed_meanwhile(bool isInDoubt)
+    public void A_confirmed_read_is_rejected_if_the_node_has_since_found_a_digest_mismatch_or_been_removed(bool isInDoubt)
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Receive(2, new ReadIndexResponse(Ask(follower), 1));
@@ -131,7 +131,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_read_that_the_leader_does_not_answer_expires()
+    public void A_read_that_the_leader_does_not_respond_to_expires()
     {
         ScriptedNode follower = Following();
         Ask(follower);
@@ -139,7 +139,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_confirmed_read_waits_for_its_entries_from_the_confirmation_on()
+    public void The_timeout_of_a_confirmed_read_runs_from_its_confirmation()
     {
         ScriptedNode follower = Following();
         ulong id = Ask(follower);
@@ -159,7 +159,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_read_is_refused_as_soon_as_its_leader_leads_no_more()
+    public void A_read_is_rejected_as_soon_as_its_leader_steps_down()
     {
         ScriptedNode leader = Leading();
         leader.Node.SubmitRead(1, ReadConsistency.Linearizable);
@@ -209,7 +209,7 @@ public sealed class NodeReadTests
     }
 
     [Fact]
-    public void A_follower_that_is_asked_for_a_read_index_refuses()
+    public void A_follower_rejects_a_read_index_request()
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Receive(3, new ReadIndexRequest(8, ReadConsistency.Linearizable));

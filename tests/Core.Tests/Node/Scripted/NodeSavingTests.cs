@@ -48,7 +48,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void So_many_entries_call_for_a_snapshot_and_those_applied_meanwhile_for_the_next()
+    public void The_entry_limit_triggers_a_snapshot_and_entries_applied_meanwhile_count_for_the_next()
     {
         ScriptedNode node = Start(Policy with { EntriesMax = 3 });
         node.Apply(2);
@@ -131,7 +131,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void What_a_received_snapshot_covers_does_not_count_for_the_next()
+    public void Entries_that_a_received_snapshot_covers_do_not_count_for_the_next()
     {
         ScriptedNode node = Start(Policy with { LogBytesMax = 4_000 });
         node.Apply(size: 900);
@@ -166,7 +166,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_node_without_snapshots_saves_none_and_keeps_no_room_for_one()
+    public void A_node_without_snapshots_saves_none_and_reserves_no_space_for_one()
     {
         ScriptedNode leader = Leading(Usual with { Snapshots = Disabled });
         leader.Node.OnRoom(0);
@@ -180,7 +180,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_disk_that_just_takes_new_data_is_not_saved_after_every_write()
+    public void A_disk_that_barely_accepts_new_data_does_not_trigger_a_save_after_every_write()
     {
         ScriptedNode node = BehindLargeSnapshot(Policy with { ReserveBytes = 30_000 });
         node.Apply(size: 100);
@@ -196,7 +196,7 @@ public sealed class NodeSavingTests
     [InlineData(1_000, 10_999, true, false)]
     [InlineData(1_000, 7_000, true, false)]
     [InlineData(1_000, 6_999, true, true)]
-    public void Without_room_for_two_snapshots_one_is_saved_if_it_frees_a_good_part_of_its_cost_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
+    public void Without_space_for_two_snapshots_one_is_saved_if_it_frees_a_good_part_of_its_cost_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
     {
         ScriptedNode node = BehindLargeSnapshot(Policy);
         node.Apply(size: bytes);
@@ -228,7 +228,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void With_nothing_new_to_save_room_is_made_however_long_the_log_is()
+    public void With_nothing_new_to_save_the_node_frees_space_however_long_the_log_is()
     {
         ScriptedNode node = Start(Policy with { LogBytesMax = 1 });
         node.Append();
@@ -242,7 +242,7 @@ public sealed class NodeSavingTests
     [InlineData(nameof(SnapshotResult.Stored))]
     [InlineData(nameof(SnapshotResult.NotAgreed))]
     [InlineData(nameof(SnapshotResult.Received))]
-    public void There_is_no_room_from_when_a_leaders_snapshot_finds_none_until_the_next_news_of_it(string news)
+    public void Space_counts_as_low_from_when_a_leaders_snapshot_does_not_fit_until_the_next_result_for_it(string news)
     {
         ScriptedNode node = Start(Policy);
         var snapshot = new SnapshotId(new LogPosition(1, 5), 100, 0);
@@ -263,7 +263,7 @@ public sealed class NodeSavingTests
     [Theory]
     [InlineData(40, true)]
     [InlineData(39, false)]
-    public void A_command_is_refused_if_with_those_that_wait_it_would_take_the_room_of_the_next_snapshot(long beyondSnapshot, bool isTaken)
+    public void A_command_is_rejected_if_it_and_the_waiting_ones_would_use_the_space_for_the_next_snapshot(long beyondSnapshot, bool isTaken)
     {
         ScriptedNode leader = Leading();
         leader.Save(4_000);
@@ -294,7 +294,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void Every_batch_says_how_much_room_the_next_snapshot_needs()
+    public void Every_batch_carries_the_free_space_that_the_next_snapshot_needs()
     {
         ScriptedNode node = Start(Policy with { ReserveBytes = 0 });
         Assert.Equal((100L, 50L, false), AppendAndCommit());
@@ -314,7 +314,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_damaged_snapshot_is_replaced_once_whatever_the_policy_says()
+    public void A_corrupt_snapshot_is_replaced_once_regardless_of_the_policy()
     {
         ScriptedNode node = Start(Disabled);
         node.Apply();
@@ -325,7 +325,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_scrub_calls_for_no_snapshot_unless_the_newest_is_damaged()
+    public void A_scrub_triggers_no_snapshot_unless_the_newest_is_corrupt()
     {
         ScriptedNode node = Start(Policy);
         node.Apply();
@@ -339,7 +339,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_damaged_snapshot_is_replaced_when_as_much_is_applied_as_it_covers()
+    public void A_corrupt_snapshot_is_replaced_when_as_much_is_applied_as_it_covers()
     {
         ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 1 });
         node.Append(2);
@@ -349,7 +349,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void An_older_snapshot_that_was_being_written_does_not_replace_a_damaged_one()
+    public void An_older_snapshot_that_was_being_written_does_not_replace_a_corrupt_one()
     {
         ScriptedNode node = Following(entries: 1);
         Assert.True(node.Node.SaveSnapshot());
@@ -361,7 +361,7 @@ public sealed class NodeSavingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_leaders_snapshot_replaces_a_damaged_one_if_it_is_taken_over(bool isTaken)
+    public void A_leaders_snapshot_replaces_a_corrupt_one_if_it_is_installed(bool isTaken)
     {
         ScriptedNode node = Following(entries: 1);
         Scrub(node, node.Save());
@@ -370,7 +370,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_damaged_part_of_the_log_goes_into_a_snapshot_when_all_of_it_is_applied()
+    public void A_corrupt_part_of_the_log_goes_into_a_snapshot_when_all_of_it_is_applied()
     {
         ScriptedNode node = Start(Disabled with { RetainedEntries = 100 });
         node.Append(3);

@@ -13,7 +13,7 @@ public sealed class NodeTransferTests
     private static readonly SnapshotId Given = new(new LogPosition(1, 5), 100, 0);
 
     [Fact]
-    public void A_chunk_is_stored_once_and_the_leader_hears_how_much_there_is()
+    public void A_chunk_is_stored_once_and_the_progress_is_reported_to_the_leader()
     {
         ScriptedNode follower = Following();
         follower.Receive(2, new SnapshotChunk(1, Given, 10), new("chunk"u8));
@@ -27,7 +27,7 @@ public sealed class NodeTransferTests
     }
 
     [Fact]
-    public void A_received_snapshot_takes_the_place_of_state_and_time_and_no_majority_has_confirmed_it()
+    public void A_received_snapshot_replaces_state_and_time_and_is_not_confirmed_by_a_majority()
     {
         ScriptedNode follower = Following(entries: 2);
         follower.Receive(2, new DigestNotice(1, 1, follower.DigestAt(1), ByMajority: true));
@@ -40,7 +40,7 @@ public sealed class NodeTransferTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_received_snapshot_that_the_log_leads_to_or_that_is_refused_leaves_the_state_alone(bool isVouchedFor)
+    public void A_received_snapshot_that_the_log_already_reaches_or_that_is_rejected_leaves_the_state_unchanged(bool isVouchedFor)
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Append(4);
@@ -50,7 +50,7 @@ public sealed class NodeTransferTests
     }
 
     [Fact]
-    public void A_snapshot_without_data_shuts_the_gate_before_the_pass_ends()
+    public void A_snapshot_without_data_closes_the_gate_before_the_pass_ends()
     {
         ScriptedNode follower = Following(entries: 1, change: MayBeWitness);
         Assert.True(follower.Node.Gate.Admits(ReadConsistency.Eventual, follower.Now));
@@ -59,7 +59,7 @@ public sealed class NodeTransferTests
     }
 
     [Fact]
-    public void A_snapshot_without_data_that_was_thrown_away_is_told()
+    public void A_discarded_snapshot_without_data_is_reported()
     {
         ScriptedNode follower = Following();
         follower.Receive(2, new SnapshotChunk(1, Given, 0));
@@ -84,7 +84,7 @@ public sealed class NodeTransferTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_found_damaged_on_its_way_out_is_replaced_and_its_read_is_over()
+    public void A_snapshot_that_is_found_corrupt_while_it_is_sent_is_replaced_and_its_read_ends()
     {
         (ScriptedNode leader, SnapshotRequest.Read read) = Sending();
         leader.Node.OnSnapshot(new SnapshotResult.Damaged(read, "garbage"), leader.Now);
@@ -96,7 +96,7 @@ public sealed class NodeTransferTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_leader_hands_over_for_a_long_read_only_if_that_does_not_go_on(bool goesOn) => Assert.Equal(!goesOn, GivesUpOnDisk(Sending().Leader, goesOn));
+    public void A_leader_hands_over_for_a_long_read_only_if_the_read_makes_no_progress(bool goesOn) => Assert.Equal(!goesOn, GivesUpOnDisk(Sending().Leader, goesOn));
 
     /// <summary>A leader that waits for its disk to read the five bytes of its snapshot for node 3.</summary>
     private static (ScriptedNode Leader, SnapshotRequest.Read Read) Sending()

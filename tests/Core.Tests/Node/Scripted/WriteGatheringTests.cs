@@ -17,7 +17,7 @@ public sealed class WriteGatheringTests
     private ulong _writes;
 
     [Fact]
-    public void Writes_that_follow_a_batch_closely_leave_together_when_the_interval_is_over()
+    public void Writes_that_follow_a_batch_closely_are_sent_together_when_the_interval_is_over()
     {
         Assert.True(Write());
         TimeSpan due = _leader.Now + Interval;
@@ -56,7 +56,7 @@ public sealed class WriteGatheringTests
     [InlineData(1)]
     [InlineData(8)]
     [InlineData(100)]
-    public void Callers_that_wait_for_their_answers_never_wait_for_the_interval(int callers)
+    public void Callers_that_wait_for_their_responses_never_wait_for_the_interval(int callers)
     {
         for (int i = 0; i < callers; i++) Submit();
         for (int round = 0; round < 20; round++)
@@ -70,7 +70,7 @@ public sealed class WriteGatheringTests
     }
 
     [Fact]
-    public void A_lone_writer_does_not_wait_behind_a_command_of_the_cluster()
+    public void A_lone_writer_does_not_wait_after_a_command_of_the_cluster()
     {
         for (int i = 0; i < 3; i++)
         {
@@ -97,7 +97,7 @@ public sealed class WriteGatheringTests
     [InlineData(ReadConsistency.Linearizable)]
     [InlineData(ReadConsistency.Lease)]
     [InlineData(ReadConsistency.Eventual)]
-    public void A_read_is_answered_while_a_write_is_held(ReadConsistency consistency)
+    public void A_read_is_served_while_a_write_is_held(ReadConsistency consistency)
     {
         HoldOne();
         _leader.Node.SubmitRead(100, consistency);
@@ -127,7 +127,7 @@ public sealed class WriteGatheringTests
     }
 
     [Fact]
-    public void A_leader_that_is_deposed_answers_a_held_write_as_unknown_and_stores_it()
+    public void A_deposed_leader_reports_a_held_write_as_unknown_and_stores_it()
     {
         HoldOne();
         _leader.Receive(2, new StaleTerm(_leader.Raft.Term + 1));
@@ -137,7 +137,7 @@ public sealed class WriteGatheringTests
     }
 
     [Fact]
-    public void A_leader_that_stops_commits_a_held_write_at_once_and_hands_over()
+    public void A_leader_that_is_stopping_commits_a_held_write_immediately_and_hands_over()
     {
         HoldOne();
         _leader.Node.BeginStopping(_leader.Now);

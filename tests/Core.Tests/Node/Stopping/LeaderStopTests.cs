@@ -17,7 +17,7 @@ public sealed class LeaderStopTests
     public LeaderStopTests() => _stop = new StopSequence(_cluster[1].Node, new StopLimits(Drain: Ms(100), HandOver: Ms(300), Disk: Ms(500)), _view);
 
     [Fact]
-    public void A_leader_hands_over_to_a_connected_voter_and_stops_when_it_has_heard_from_it()
+    public void A_leader_hands_over_to_a_connected_voter_and_stops_when_that_voter_leads()
     {
         _view.Connected.Remove(N2);
         Assert.False(_stop.Step(_cluster.Now));
@@ -38,7 +38,7 @@ public sealed class LeaderStopTests
     }
 
     [Fact]
-    public void A_successor_that_goes_away_is_not_waited_for()
+    public void A_successor_that_disconnects_is_not_waited_for()
     {
         Assert.False(_stop.Step(_cluster.Now));
         _view.Connected.Remove(_cluster[1].Raft.TransferTarget);
@@ -61,7 +61,7 @@ public sealed class LeaderStopTests
     }
 
     [Fact]
-    public void The_node_takes_commands_while_it_drains_and_none_afterwards()
+    public void The_node_accepts_commands_while_it_drains_and_none_afterwards()
     {
         _view.Connected.Clear();
         _view.IsIdle = false;

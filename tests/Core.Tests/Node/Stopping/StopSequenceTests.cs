@@ -27,7 +27,7 @@ public sealed class StopSequenceTests
     }
 
     [Fact]
-    public void A_node_with_nothing_under_way_stops_at_once()
+    public void A_node_with_nothing_in_progress_stops_immediately()
     {
         _world.Persist(_node, At(2));
         Assert.True(_stop.Step(At(10)));
@@ -44,7 +44,7 @@ public sealed class StopSequenceTests
     }
 
     [Fact]
-    public void A_stop_waits_for_what_is_under_way()
+    public void A_stop_waits_for_work_in_progress()
     {
         _world.Persist(_node, At(2));
         _view.IsIdle = false;
@@ -55,7 +55,7 @@ public sealed class StopSequenceTests
     }
 
     [Fact]
-    public void The_disk_has_its_whole_limit_and_no_more_after_the_drain_has_used_up_its_own()
+    public void The_disk_gets_its_full_limit_and_no_more_after_the_drain_has_used_up_its_own()
     {
         _view.IsIdle = false;
         Assert.False(_stop.Step(At(10)));

@@ -13,7 +13,7 @@ public sealed class ConfigurationTests
     [InlineData("1 2", "1 3", false)]
     [InlineData("1 2", "1 2 3-", false)]
     [InlineData("1 2+ 3-", "1 2+ 3d", true)]
-    public void The_same_nodes_decide_only_if_both_halves_are_the_same(string one, string other, bool isSame) =>
+    public void Two_configurations_have_the_same_quorums_only_if_both_halves_are_the_same(string one, string other, bool isSame) =>
         Assert.Equal(isSame, Parse(one).HasQuorumsOf(Parse(other)));
 
     [Theory]
@@ -43,7 +43,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Configurations_are_equal_only_in_everything()
+    public void Configurations_are_equal_only_if_all_their_fields_are()
     {
         Member[] members = Parse("1 2").Members.ToArray();
         var plain = new Membership(members);
@@ -62,7 +62,7 @@ public sealed class ConfigurationTests
     [InlineData("2", 102, 3, true)]
     [InlineData("2", 102, 2, false)]
     [InlineData("2", 999, 3, false)]
-    public void A_member_learns_its_first_directory_and_later_lives_of_that_one(string text, ulong directory, uint life, bool isNews)
+    public void A_member_learns_its_first_directory_and_later_incarnations_of_that_directory(string text, ulong directory, uint life, bool isNews)
     {
         Member member = Parse(text).Members[0];
         var said = new DirectoryStamp(new NodeIdentity(directory), Life(life), Formed);
@@ -78,7 +78,7 @@ public sealed class ConfigurationTests
     [InlineData("1 3w", 1, MembershipTarget.Learner, null)]
     [InlineData("1 2w 3lw", 3, MembershipTarget.Voter, null)]
     [InlineData("1 2l", 1, MembershipTarget.Removed, null)]
-    public void A_change_of_one_node_is_made_at_once_unless_the_voters_with_data_would_be_too_few(
+    public void A_change_of_one_node_takes_one_step_unless_too_few_voters_with_data_would_remain(
         string before, uint id, MembershipTarget target, string? after)
     {
         MembershipStatus status = MembershipChanges.Apply(Parse(before), [new MembershipChange(new NodeId(id), target)], out Membership next);
@@ -105,7 +105,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Missing_arguments_are_refused_by_name()
+    public void Null_arguments_are_rejected_by_name()
     {
         Membership members = Parse("1");
         Assert.Throws<ArgumentNullException>("members", () => new Membership((IEnumerable<Member>)null!));

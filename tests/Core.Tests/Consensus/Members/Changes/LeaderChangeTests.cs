@@ -65,7 +65,7 @@ public sealed class LeaderChangeTests
     [InlineData(1999, false, MembershipStatus.Proposed)]
     [InlineData(2000, false, MembershipStatus.WouldStop)]
     [InlineData(0, true, MembershipStatus.WouldStop)]
-    public void A_change_is_refused_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
+    public void A_change_is_rejected_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         if (isRecovering) n1.HearOfRecovery(2);
@@ -126,7 +126,7 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public void Members_are_told_when_they_take_effect_or_are_taken_back_and_not_for_news_of_a_directory()
+    public void A_membership_is_reported_when_it_takes_effect_or_is_rolled_back_but_not_for_a_directory_update()
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(2, default, 0, Naming(2, 1, "1 2 3 4l?"), Naming(2, 2, "1 2 3 4l"));
@@ -140,7 +140,7 @@ public sealed class LeaderChangeTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_leader_enters_the_next_life_of_any_member_once_when_it_may_change_the_members(uint id)
+    public void A_leader_logs_the_new_incarnation_of_any_member_once_when_it_may_change_the_membership(uint id)
     {
         var n1 = new ScriptedRaft("1 2 3", directory: StampOf(1, life: id == 1 ? 3u : 2u));
         n1.Stamps[id] = StampOf(id, life: 3);
@@ -150,7 +150,7 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public void A_leader_without_a_directory_enters_none()
+    public void A_leader_without_a_directory_logs_no_directories()
     {
         ScriptedRaft n1 = new ScriptedRaft("1? 2?", directory: default(DirectoryStamp)).Elect();
         n1.Beat();
@@ -174,7 +174,7 @@ public sealed class LeaderChangeTests
     [InlineData("1 2", "1 2", true, true)]
     [InlineData("1", "1", true, true)]
     [InlineData("1 2 3", "1 2 3", true, false)]
-    public void A_node_may_have_left_if_the_log_names_it_or_is_cut_and_a_voter_seems_to_be_missing(string before, string after, bool isCut, bool mayHaveLeft)
+    public void A_node_may_have_left_if_the_log_names_it_or_is_compacted_and_a_voter_seems_to_be_missing(string before, string after, bool isCut, bool mayHaveLeft)
     {
         var n1 = new ScriptedRaft(before, log: [Naming(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);
         Assert.Equal(mayHaveLeft, n1.Raft.MayHaveLeft(new NodeId(9)));
@@ -183,7 +183,7 @@ public sealed class LeaderChangeTests
     [Theory]
     [InlineData(1999, MembershipStatus.Proposed)]
     [InlineData(2000, MembershipStatus.NotCaughtUp)]
-    public void The_feature_level_is_raised_only_if_every_member_has_been_heard_within_an_election_timeout(int silentMs, MembershipStatus status)
+    public void The_feature_level_is_raised_only_if_every_member_has_responded_within_an_election_timeout(int silentMs, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l").With(FeatureLevel.None)).Lead();
         n1.Pass(Ms(silentMs));
@@ -199,7 +199,7 @@ public sealed class LeaderChangeTests
     [InlineData(1, 1, 1, 0, 2)]
     [InlineData(2, 1, 0, 1, 2)]
     [InlineData(1, 2, 1, 0, 3)]
-    public void The_successor_is_the_voter_that_holds_most_and_of_equals_the_one_heard_last(long held2, long held3, int heard2, int heard3, uint successor)
+    public void The_successor_is_the_voter_with_the_longest_log_and_the_most_recent_response_breaks_a_tie(long held2, long held3, int heard2, int heard3, uint successor)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();
@@ -223,7 +223,7 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public void Only_the_target_is_told_to_campaign_when_it_holds_the_whole_log_and_the_lease_goes_with_that()
+    public void Only_the_transfer_target_gets_TimeoutNow_once_it_has_the_complete_log_and_that_forfeits_the_lease()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();
@@ -244,7 +244,7 @@ public sealed class LeaderChangeTests
     [InlineData("1l 2 3", RecoveryReason.None, 2, 2, false)]
     [InlineData("1w 2 3", RecoveryReason.None, 2, 2, false)]
     [InlineData("new 1 2 3", RecoveryReason.None, 2, 2, false)]
-    public void Only_a_voter_that_may_lead_campaigns_at_the_word_of_its_present_leader(
+    public void Only_a_voter_that_may_lead_campaigns_on_TimeoutNow_from_its_current_leader(
         string members, RecoveryReason recovery, uint from, long term, bool campaigns)
     {
         ScriptedRaft n1 = new ScriptedRaft(members, recovery: recovery).Follow(term: 2);
@@ -253,7 +253,7 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public void A_leader_does_not_campaign_at_a_word_in_its_own_name()
+    public void A_leader_does_not_campaign_on_TimeoutNow_from_its_own_id()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Raft.OnTimeoutNow(N1, new TimeoutNow(2), n1.Now);

@@ -37,11 +37,11 @@ public sealed class MembershipBytesTests
     [InlineData("01 0400000000000000")]
     [InlineData("01 0000000000000000 0300000000000000 0b00000000000000")]
     [InlineData(Losses + "00")]
-    public void Lists_that_are_empty_at_the_end_cut_short_or_followed_by_more_are_not_read(string lists) =>
+    public void Trailing_lists_that_are_empty_truncated_or_followed_by_more_bytes_are_rejected(string lists) =>
         Assert.Null(MembershipFormat.TryRead(Bytes(Header + Voter + lists)));
 
     [Fact]
-    public void No_part_of_a_configuration_is_read()
+    public void A_truncated_configuration_is_rejected()
     {
         byte[] bytes = Bytes(Header + Voter);
         for (int length = 0; length < bytes.Length; length++) Assert.Null(MembershipFormat.TryRead(bytes.AsSpan(0, length)));
@@ -57,7 +57,7 @@ public sealed class MembershipBytesTests
     [InlineData(FirstRoleAt, 5)]
     [InlineData(FirstRoleAt + 1, 8)]
     [InlineData(FirstRoleAt + 22, 0xff)]
-    public void An_unknown_version_level_role_or_attribute_ids_out_of_order_and_an_address_that_is_no_text_are_not_read(int at, byte value)
+    public void An_unknown_version_level_role_or_attribute_unordered_ids_and_an_address_that_is_not_text_are_rejected(int at, byte value)
     {
         byte[] bytes = MembershipFormat.Write(Parse("1 2"));
         bytes[at] = value;

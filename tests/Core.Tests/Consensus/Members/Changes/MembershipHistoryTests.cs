@@ -32,7 +32,7 @@ public sealed class MembershipHistoryTests
     [InlineData(30, 2, true)]
     [InlineData(20, 1, true)]
     [InlineData(1, 1, true)]
-    public void What_is_cut_from_the_log_is_taken_back_but_never_the_snapshots(long from, int voters, bool hasChanged)
+    public void Truncation_rolls_back_configurations_but_never_that_of_the_snapshot(long from, int voters, bool hasChanged)
     {
         Assert.Equal(hasChanged, _history.TruncateFrom(from));
         Assert.Equal((voters, voters * 10L), (_history.Current.Voters.Length, _history.CurrentIndex));
@@ -49,7 +49,7 @@ public sealed class MembershipHistoryTests
     }
 
     [Fact]
-    public void A_log_that_begins_anew_keeps_nothing()
+    public void Restarting_the_log_discards_all_earlier_configurations()
     {
         _history.Restart(40, Parse("4"));
         Assert.Equal((Parse("4"), Parse("4"), 40), (_history.At(20), _history.Current, _history.CurrentIndex));

@@ -20,7 +20,7 @@ public sealed class ReplacementStepTests
     [InlineData("1 2 3l", "1 2 3lp", "n1 n2 n3", MemberAttributes.None)]
     [InlineData("1 2 3l", "1 2 3l", "n1 n2 (n3)", MemberAttributes.None)]
     [InlineData("1 2 3lr", "1 2 3", "n1 n2 (n3)", MemberAttributes.ReadOnly)]
-    public void A_member_leaves_joins_catches_up_and_becomes_what_it_was(string members, string listed, string after, MemberAttributes attributes)
+    public void A_member_leaves_joins_catches_up_and_regains_its_former_role(string members, string listed, string after, MemberAttributes attributes)
     {
         ScriptedRaft n1 = new ScriptedRaft(members, listed).Lead();
         n1.Stamps[3] = Wiped;
@@ -53,14 +53,14 @@ public sealed class ReplacementStepTests
     [InlineData(true, true, false, ReplacementReason.NeverMember)]
     [InlineData(true, false, false, ReplacementReason.NotCommitted)]
     [InlineData(true, true, true, ReplacementReason.NotCommitted)]
-    public void A_stranger_joins_if_it_has_an_address_and_is_to_stay_a_learner_or_may_be_new(
+    public void A_non_member_joins_if_it_has_an_address_and_is_to_stay_a_learner_or_may_be_new(
         bool isListed, bool votes, bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3").Lead(), new Replacement(N4, isListed, votes, mayBeNew)).Reason);
 
     [Theory]
     [InlineData(false, ReplacementReason.WasRemoved)]
     [InlineData(true, ReplacementReason.NotCommitted)]
-    public void A_node_that_was_removed_for_good_joins_only_if_it_may_be_new(bool mayBeNew, ReplacementReason reason) =>
+    public void A_permanently_removed_node_joins_only_if_it_may_be_new(bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3 4!").Lead(), new Replacement(N4, true, becomesVoter: false, mayBeNew)).Reason);
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class ReplacementStepTests
     [InlineData("1 2", "said:1", null, "said:1")]
     [InlineData("1 2 3w", null, null, "n3:1")]
     [InlineData("1 2 3w", "said:1", "ordered:1", "ordered:1")]
-    public void A_node_that_has_left_joins_at_the_address_of_the_order_else_its_own_else_the_files(
+    public void A_node_that_has_left_joins_at_the_address_in_the_admin_request_else_its_own_else_the_one_in_the_file(
         string listed, string? said, string? ordered, string? address)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
@@ -81,7 +81,7 @@ public sealed class ReplacementStepTests
     [Theory]
     [InlineData("1 2 3", false)]
     [InlineData("1 2 3l", true)]
-    public void A_voter_that_answers_on_its_directory_is_done_if_it_has_got_its_vote_lately_and_else_refused(string before, bool isDone)
+    public void Replacing_a_voter_that_responds_from_its_own_directory_is_done_if_it_was_promoted_recently_and_otherwise_rejected(string before, bool isDone)
     {
         ScriptedRaft n1 = new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Lead();
         n1.Beat(3);
@@ -94,7 +94,7 @@ public sealed class ReplacementStepTests
     [Theory]
     [InlineData(59, true)]
     [InlineData(61, false)]
-    public void A_repeated_request_is_done_for_an_hour_although_a_snapshot_has_replaced_the_promotion(int minutes, bool isDone)
+    public void A_retried_request_is_reported_as_done_for_an_hour_although_a_snapshot_has_replaced_the_promotion(int minutes, bool isDone)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3l").Lead();
         n1.Acknowledge(2, 3);
@@ -112,14 +112,14 @@ public sealed class ReplacementStepTests
     }
 
     [Fact]
-    public void A_repeated_request_is_done_if_the_replaced_node_has_become_the_leader()
+    public void A_retried_request_is_done_if_the_replaced_node_has_become_the_leader()
     {
         ScriptedRaft n1 = new ScriptedRaft("1l 2 3", log: [Naming(1, 1, "1 2 3")]).Lead();
         Assert.Equal(Done, Advance(n1, Replacement.Of(N1, n1.Raft)));
     }
 
     [Fact]
-    public void A_request_goes_on_with_a_learner_as_soon_as_it_is_near_enough_and_the_leader_is_free()
+    public void A_request_promotes_a_learner_as_soon_as_it_has_caught_up_and_the_leader_is_not_busy()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3l").Lead();
         var replacement = new Replacement(N3, isListed: true);
@@ -138,7 +138,7 @@ public sealed class ReplacementStepTests
     }
 
     [Fact]
-    public void Only_a_leader_replaces_and_neither_itself_nor_an_older_image()
+    public void Only_a_leader_replaces_a_node_and_it_replaces_neither_itself_nor_a_stale_copy()
     {
         var n1 = new ScriptedRaft("1 2 3");
         Assert.Equal(Refused(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));

@@ -79,7 +79,7 @@ public sealed class CandidateTests
     }
 
     [Fact]
-    public void The_own_vote_counts_with_its_own_write_and_not_with_an_earlier_one()
+    public void A_candidates_own_vote_counts_when_its_write_completes_and_not_when_an_earlier_one_does()
     {
         ScriptedRaft node = Start().Append(2, At(2, 3), 0, Entries(4, 2)).From(2, new TimeoutNow(2)).From(3, new VoteResponse(3, true));
         node.Raft.OnPersisted(1, node.Now);
@@ -97,7 +97,7 @@ public sealed class CandidateTests
     [InlineData(true, true, EntryKind.Membership)]
     [InlineData(true, false, EntryKind.Noop)]
     [InlineData(false, true, EntryKind.Noop)]
-    public void A_voter_that_has_accepted_a_loss_makes_the_leader_branch_the_history_if_there_is_one(bool hasHistory, bool isLost, EntryKind first)
+    public void A_voter_that_has_accepted_a_loss_makes_the_leader_branch_the_lineage_if_there_is_one(bool hasHistory, bool isLost, EntryKind first)
     {
         ScriptedRaft node = Start(new() { AreNamed = hasHistory }).Stand().Sync();
         node.From(2, new VoteResponse(3, true, node.Raft.Identity, node.Raft.Membership.IdentityOf(N2), isLost ? 2 : null));
@@ -124,7 +124,7 @@ public sealed class CandidateTests
     }
 
     [Fact]
-    public void A_peer_is_silent_when_it_has_owed_a_pre_candidate_an_answer_for_half_a_timeout()
+    public void A_peer_is_silent_when_it_has_owed_a_pre_candidate_a_response_for_half_a_timeout()
     {
         ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut().Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstLife, Formed)).Wait(500);
         Assert.False(node.Raft.IsSilent(N2, node.Now));
@@ -145,7 +145,7 @@ public sealed class CandidateTests
     [InlineData(true, 2001, true, false)]
     [InlineData(true, 0, false, false)]
     [InlineData(false, 2001, false, false)]
-    public void A_pre_candidate_takes_a_peer_for_wiped_that_speaks_from_an_empty_directory_in_place_of_the_known_one(
+    public void A_pre_candidate_considers_a_peer_wiped_if_it_runs_on_an_empty_directory_instead_of_the_known_one(
         bool isKnown, ulong directory, bool hasHistory, bool isWiped)
     {
         ScriptedRaft node = Start(new() { AreNamed = isKnown, Directory = 1000 });

@@ -22,13 +22,13 @@ public sealed class EndorsementTests
     [InlineData("1 (2) 3 4", null)]
     [InlineData("1 2 3 4", null)]
     [InlineData("1 2 3 4 5", null)]
-    public void The_leader_answers_at_once_if_the_two_are_a_majority(string members, long? index) =>
+    public void The_leader_responds_immediately_if_it_and_the_follower_are_a_majority(string members, long? index) =>
         Assert.Equal(index, AnswerTo(Leading(Named with { Members = members }), follower: 2));
 
     [Theory]
     [InlineData("1 2 3 (4) (5)", MembershipTarget.Voter)]
     [InlineData("1 2 3 4 5", MembershipTarget.Removed)]
-    public void During_a_joint_change_they_must_be_a_majority_of_the_old_voters_and_of_the_new(string members, MembershipTarget target)
+    public void During_a_joint_change_leader_and_follower_must_be_a_majority_of_the_old_voters_and_of_the_new(string members, MembershipTarget target)
     {
         ScriptedRaft leader = Leading(Named with { Members = members });
         Assert.Equal(MembershipStatus.Proposed, leader.Raft.ChangeMembership([new(N4, target), new(new NodeId(5), target)], leader.Now));
@@ -47,11 +47,11 @@ public sealed class EndorsementTests
     [InlineData(2, 2000)]
     [InlineData(4, 2000)]
     [InlineData(3, 2001)]
-    public void The_word_of_another_term_or_directory_does_not_count(long term, ulong directory) =>
+    public void An_endorsement_from_another_term_or_directory_does_not_count(long term, ulong directory) =>
         Assert.False(Leading(Named).Raft.TryEndorsedRead(N2, Request(new Endorsement(term, new NodeIdentity(directory))), out _));
 
     [Fact]
-    public void The_word_of_a_follower_that_the_leader_does_not_count_is_not_enough()
+    public void An_endorsement_from_a_follower_that_the_leader_does_not_count_is_not_enough()
     {
         ScriptedRaft leader = Leading(Named);
         leader.Peer(2).AbandonedAt = leader.Now;
@@ -59,7 +59,7 @@ public sealed class EndorsementTests
     }
 
     [Fact]
-    public void It_confirms_no_other_read_and_gives_no_lease()
+    public void An_endorsement_confirms_no_other_read_and_gives_no_lease()
     {
         ScriptedRaft leader = Leading(Named);
         leader.Raft.RequestRead(default, TimeSpan.MaxValue, leader.Now);
@@ -71,7 +71,7 @@ public sealed class EndorsementTests
     }
 
     [Fact]
-    public void A_follower_endorses_its_leader_only_while_that_runs_a_program_that_reads_it()
+    public void A_follower_endorses_its_leader_only_while_the_leaders_release_supports_endorsements()
     {
         ScriptedRaft follower = Following(Named);
         Assert.Equal(new Endorsement(2, DirectoryOf(1)), WordOf(follower));

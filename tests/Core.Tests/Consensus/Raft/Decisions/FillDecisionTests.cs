@@ -11,7 +11,7 @@ public sealed class FillDecisionTests
     private static readonly RaftSetup Damaged = new() { Recovery = RecoveryReason.Damaged, Term = 3 };
 
     [Fact]
-    public void A_fill_restores_the_log_and_its_members_and_ends_the_recovery()
+    public void A_repair_restores_the_log_and_its_members_and_ends_the_recovery()
     {
         ScriptedRaft node = Start(Damaged);
         Entry[] fills = Entries(3, 2, 2);
@@ -24,7 +24,7 @@ public sealed class FillDecisionTests
     }
 
     [Fact]
-    public void A_fill_replaces_what_had_been_superseded_and_the_members_that_stood_there()
+    public void A_repair_replaces_superseded_entries_and_the_membership_that_they_held()
     {
         ScriptedRaft node = Start(Damaged with { Logged = (3, "1 2") });
         Assert.True(node.Raft.TryFill(Entries(3, 3), Entries(4, 3), node.Now));
@@ -40,7 +40,7 @@ public sealed class FillDecisionTests
     [InlineData(3, new long[] { 3, 3 }, 3, null)]
     [InlineData(1, new long[] { 1, 1, 2, 2 }, 1, null)]
     [InlineData(5, new long[] { 2, 2 }, 1, null)]
-    public void Entries_are_put_back_if_they_join_the_log_and_replace_nothing_committed(long first, long[] terms, long committed, string? after)
+    public void Entries_are_restored_if_they_connect_to_the_log_and_replace_nothing_committed(long first, long[] terms, long committed, string? after)
     {
         RaftSetup setup = Damaged with { Compacted = 1, Committed = committed };
         (ScriptedRaft filled, ScriptedRaft extended) = (Start(setup), Start(setup));
@@ -55,7 +55,7 @@ public sealed class FillDecisionTests
     [InlineData(RecoveryReason.None, false)]
     [InlineData(RecoveryReason.UnsyncedLost, false)]
     [InlineData(RecoveryReason.Damaged, true)]
-    public void Nothing_is_put_back_without_damage_or_after_its_loss_was_accepted(RecoveryReason reason, bool isAccepted)
+    public void Nothing_is_restored_without_corruption_or_after_the_loss_was_accepted(RecoveryReason reason, bool isAccepted)
     {
         ScriptedRaft node = Start(new() { Recovery = reason });
         if (isAccepted) node.Raft.AcceptLoss(node.Now, N2, N3);
@@ -65,7 +65,7 @@ public sealed class FillDecisionTests
     }
 
     [Fact]
-    public void A_fill_needs_an_entry()
+    public void A_repair_needs_an_entry()
     {
         ScriptedRaft node = Start(Damaged);
         Assert.False(node.Raft.TryFill([], Entries(4, 2), node.Now));

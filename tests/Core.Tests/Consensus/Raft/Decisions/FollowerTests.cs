@@ -10,14 +10,14 @@ namespace DEngine.Core.Tests.Raft.Decisions;
 public sealed class FollowerTests
 {
     [Fact]
-    public void A_leader_that_is_heard_restarts_the_election_timer()
+    public void A_message_from_the_leader_restarts_the_election_timer()
     {
         ScriptedRaft node = Start().HearLeader().Wait(5000).HearLeader();
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
     }
 
     [Fact]
-    public void An_acknowledgement_names_the_latest_round_that_was_heard_by_any_message()
+    public void An_acknowledgement_names_the_latest_round_that_was_received_in_any_message()
     {
         ScriptedRaft node = Start().From(2, new Heartbeat(2, 0, 7));
         Assert.Equal([new AppendAccepted(2, At(2, 3), 7)], node.From(2, new AppendRequest(2, At(2, 3), 0, 5, 0)).PromisedTo<object>(2));
@@ -25,7 +25,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void A_heartbeat_is_answered_if_it_has_a_round_and_not_before_its_term_is_durable()
+    public void A_heartbeat_gets_a_response_if_it_has_a_round_and_not_before_its_term_is_durable()
     {
         ScriptedRaft node = Start();
         Assert.Equal([new HeartbeatResponse(3, 1)], node.From(2, new Heartbeat(3, 0, 1)).PromisedTo<object>(2));
@@ -34,7 +34,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void A_conflict_cuts_the_log_the_disk_and_the_members_that_stood_there()
+    public void A_conflict_truncates_the_log_in_memory_and_on_disk_and_rolls_back_the_membership()
     {
         ScriptedRaft node = Start(new() { Logged = (3, "1 2") }).Append(3, At(1, 2), 0, Entries(3, 3));
         Assert.Equal((3, 1, 2), (node.Written.TruncateFrom, node.Written.EntryCount, node.Raft.DurableIndex));
@@ -43,7 +43,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void After_a_cut_the_disk_is_told_again_where_the_log_begins()
+    public void After_a_truncation_the_start_of_the_log_is_sent_to_the_disk_again()
     {
         ScriptedRaft node = Start(new() { Compacted = 1 });
         node.Raft.Compact(1);
@@ -64,7 +64,7 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void An_abandoned_node_answers_a_heartbeat_by_saying_so_and_confirms_nothing()
+    public void An_abandoned_node_responds_to_a_heartbeat_with_an_abandoned_notice_and_confirms_nothing()
     {
         ScriptedRaft node = Start(new() { Committed = 3 }).Append(3, At(3, 3), 0).Sync().From(2, new Heartbeat(3, 0, 1));
         Assert.Equal(RecoveryStep.Abandoned, Assert.IsType<RecoveryNotice>(Assert.Single(node.Sent).Message).Step);

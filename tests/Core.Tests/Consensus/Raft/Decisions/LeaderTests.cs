@@ -15,7 +15,7 @@ public sealed class LeaderTests
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public void The_answer_to_a_heartbeat_tells_when_the_peer_was_heard_and_how_long_that_took(long round)
+    public void A_heartbeat_response_updates_the_peers_last_contact_and_round_trip_time(long round)
     {
         ScriptedRaft node = Leading().TimeOut().Wait(7).From(2, new HeartbeatResponse(3, round));
         Assert.Equal((Ms(7), node.Now, node.Now), (node.Peer(2).RoundTrip, node.Peer(2).HeardAt, node.Peer(2).LastContact));
@@ -38,7 +38,7 @@ public sealed class LeaderTests
     }
 
     [Fact]
-    public void An_append_that_carries_the_commit_index_saves_the_notice()
+    public void An_append_that_carries_the_commit_index_makes_a_separate_commit_notice_unnecessary()
     {
         ScriptedRaft node = Leading().Propose().Sync().Accepted(2).Propose();
         Assert.Equal([new AppendRequest(3, At(3, 5), 5, 0, 1)], node.SentTo<object>(3));
@@ -60,14 +60,14 @@ public sealed class LeaderTests
     [Theory]
     [InlineData(36, 2)]
     [InlineData(37, 0)]
-    public void A_probe_is_repeated_without_its_entries_if_they_are_many_bytes(int bytes, int count)
+    public void A_probe_is_retried_without_its_entries_if_they_are_large(int bytes, int count)
     {
         ScriptedRaft node = Start(new() { Options = new RaftOptions { AppendBytesMax = 1600 } }).Win().Propose(bytes).TimeOut().Confirmed(2);
         Assert.Equal([new AppendRequest(3, At(2, 3), 0, 1, count)], node.SentTo<object>(2));
     }
 
     [Fact]
-    public void A_probe_of_another_position_carries_its_entries_however_many_bytes_they_are()
+    public void A_probe_of_another_position_carries_its_entries_however_large_they_are()
     {
         ScriptedRaft node = Start(new() { Options = new RaftOptions { AppendBytesMax = 1600 } }).Win().Propose(500);
         node.From(2, new AppendRejected(3, 3, At(1, 2), 0));
@@ -78,7 +78,7 @@ public sealed class LeaderTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, false)]
-    public void A_peer_that_owes_an_answer_is_asked_behind_what_it_was_sent_unless_that_is_compacted(int unsent, bool isAsked)
+    public void A_peer_that_owes_a_response_is_probed_after_the_last_entry_sent_to_it_unless_that_is_compacted(int unsent, bool isAsked)
     {
         ScriptedRaft node = Leading(new() { Options = new RaftOptions { InflightMessagesMax = 1 } }).Propose();
         if (unsent > 0) node.Propose();
@@ -91,7 +91,7 @@ public sealed class LeaderTests
     }
 
     [Fact]
-    public void A_witness_is_sent_what_is_committed_and_no_data()
+    public void A_witness_is_sent_committed_entries_without_their_data()
     {
         ScriptedRaft node = Leading(new() { Members = "1 2 w3" }).Propose().Propose().Sync();
         Assert.Equal(5, node.Peer(3).Next);
@@ -109,7 +109,7 @@ public sealed class LeaderTests
     }
 
     [Fact]
-    public void The_target_of_a_transfer_is_not_told_to_campaign_by_an_acknowledgement_that_makes_the_log_grow()
+    public void An_acknowledgement_that_makes_the_log_grow_does_not_trigger_TimeoutNow_for_the_transfer_target()
     {
         ScriptedRaft node = Leading(new() { Members = "1 2 3 4 5" });
         node.Raft.ChangeMembership([new MembershipChange(N4, MembershipTarget.Learner), new MembershipChange(N3, MembershipTarget.Learner)], node.Now);
@@ -119,7 +119,7 @@ public sealed class LeaderTests
     }
 
     [Fact]
-    public void A_recovering_peer_is_probed_anew_and_told_where_the_log_ended_when_it_first_asked()
+    public void A_recovering_peer_is_probed_again_and_its_target_is_where_the_log_ended_when_it_first_asked()
     {
         ScriptedRaft node = Leading().From(2, Notice(RecoveryStep.Request, 7));
         Assert.Equal([new AppendRequest(3, At(3, 4), 4, 0, 0)], node.SentTo<AppendRequest>(2));
@@ -138,7 +138,7 @@ public sealed class LeaderTests
     [Theory]
     [InlineData(7, 5)]
     [InlineData(6, 4)]
-    public void What_a_recovering_peer_has_acknowledged_counts_when_that_very_recovery_is_over(ulong over, long committed)
+    public void The_acknowledgements_of_a_recovering_peer_count_when_that_same_recovery_is_over(ulong over, long committed)
     {
         ScriptedRaft node = Leading().From(2, Notice(RecoveryStep.Request, 7)).Propose().Sync().From(2, new AppendAccepted(3, At(3, 5), 0, Recovery: 7));
         Assert.Equal(4, node.Raft.CommitIndex);

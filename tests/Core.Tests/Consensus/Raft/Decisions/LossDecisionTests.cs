@@ -17,21 +17,21 @@ public sealed class LossDecisionTests
     [InlineData("1 2 3", "x1 2 3", 1000, true)]
     [InlineData("(1) 2 3", "x1 2 3", 1000, false)]
     [InlineData("1 2 3", "1 2 3", 1001, false)]
-    public void A_recovering_node_asks_around_if_it_is_a_member_or_might_campaign(string committed, string logged, ulong directory, bool asks)
+    public void A_recovering_node_polls_its_peers_if_it_is_a_member_or_might_campaign(string committed, string logged, ulong directory, bool asks)
     {
         ScriptedRaft node = Start(Lost with { Members = committed, Logged = (3, logged), AreNamed = true, Directory = directory }).TimeOut();
         Assert.Equal(asks ? [2u, 3u] : [], node.Sent.Select(letter => letter.To));
     }
 
     [Fact]
-    public void A_recovering_learner_that_was_removed_does_not_ask_around_for_a_shorter_candidate()
+    public void A_recovering_learner_that_was_removed_does_not_poll_its_peers_because_of_a_shorter_candidate()
     {
         ScriptedRaft node = Rested(Lost with { Members = "(1) 2 3", Logged = (2, "x1 2 3") });
         Assert.Empty(node.From(2, new PreVoteRequest(3, At(1, 2))).TimeOut().Sent);
     }
 
     [Fact]
-    public void A_node_reports_that_it_may_lead_if_it_is_a_voter_and_neither_an_older_image_nor_abandoned()
+    public void A_node_reports_that_it_may_lead_if_it_is_a_voter_and_neither_a_stale_copy_nor_abandoned()
     {
         Assert.Equal(new RecoveryNotice(2, RecoveryStep.Answer, 7, At(2, 3), Lost.Recovery, KnowsLeader: false, MayLead: true), ReportOf(Rested(Lost)));
         Assert.True(ReportOf(Start()).KnowsLeader);
@@ -56,7 +56,7 @@ public sealed class LossDecisionTests
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
-    public void Reports_are_not_judged_while_a_leader_is_protected_and_afterwards_only_if_they_are_fresh(bool areLate, bool accepts)
+    public void Reports_are_not_evaluated_while_a_leader_is_protected_and_afterwards_only_if_they_are_fresh(bool areLate, bool accepts)
     {
         ScriptedRaft node = Start(Lost);
         RecoveryNotice answer = Ask(node);
@@ -66,7 +66,7 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
-    public void Late_answers_that_nothing_was_committed_end_no_recovery_under_a_leader()
+    public void Late_responses_that_nothing_was_committed_end_no_recovery_under_a_leader()
     {
         ScriptedRaft node = Start(Lost);
         RecoveryNotice answer = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
@@ -74,7 +74,7 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
-    public void An_abandoned_node_judges_no_reports()
+    public void An_abandoned_node_evaluates_no_reports()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 });
         RecoveryNotice answer = Ask(node);
@@ -87,7 +87,7 @@ public sealed class LossDecisionTests
     [InlineData(RecoveryReason.Damaged, false, false)]
     [InlineData(RecoveryReason.Damaged, true, true)]
     [InlineData(RecoveryReason.Superseded, false, true)]
-    public void A_quorum_of_known_members_that_holds_nothing_ends_the_recovery_of_any_but_an_older_image(RecoveryReason reason, bool isInitial, bool goesOn)
+    public void A_quorum_of_known_members_that_holds_nothing_ends_the_recovery_of_any_node_but_a_stale_copy(RecoveryReason reason, bool isInitial, bool goesOn)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial });
         RecoveryNotice answer = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
@@ -97,7 +97,7 @@ public sealed class LossDecisionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_learner_that_turns_out_to_hold_more_is_told_of_unless_an_operator_has_given_it_up(bool isOrdered)
+    public void A_learner_that_turns_out_to_hold_more_is_reported_unless_an_operator_has_given_it_up(bool isOrdered)
     {
         ScriptedRaft node = Start(Lost with { Members = "1 2 3 (4)" });
         RecoveryNotice answer = Ask(node);
@@ -110,11 +110,11 @@ public sealed class LossDecisionTests
     [Theory]
     [InlineData(RecoveryReason.None)]
     [InlineData(RecoveryReason.Superseded)]
-    public void There_is_no_loss_to_accept_at_a_whole_node_or_an_older_image(RecoveryReason reason) =>
+    public void An_intact_node_or_a_stale_copy_has_no_loss_to_accept(RecoveryReason reason) =>
         Assert.Equal(new LossAnswer(LossOutcome.NothingToAccept), Order(Start(new() { Recovery = reason })));
 
     [Fact]
-    public void An_order_would_be_followed_by_a_recovering_node_if_it_names_the_peers_that_have_said_nothing()
+    public void A_recovering_node_would_accept_a_loss_if_the_admin_request_names_the_silent_peers()
     {
         Assert.True(Start(Lost).Raft.WouldAcceptLoss([N2, N3]));
         Assert.False(Start(Lost).Raft.WouldAcceptLoss([N2]));
@@ -127,7 +127,7 @@ public sealed class LossDecisionTests
     [InlineData("1 2 3", 3, 0, 1, 3)]
     [InlineData("1 2 3", 2, 0, 1, 3)]
     [InlineData("(1) 2 3", 9, 0, 2, 9)]
-    public void An_order_is_answered_with_the_longest_log_that_is_not_long_silent(string members, long reported, int unanswered, uint longest, long last)
+    public void An_accept_loss_request_returns_the_longest_log_among_nodes_that_have_not_been_silent_for_long(string members, long reported, int unanswered, uint longest, long last)
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
@@ -140,7 +140,7 @@ public sealed class LossDecisionTests
     [InlineData("(1) 2 3", 2)]
     [InlineData("(1) 2 3", 3)]
     [InlineData("w1 2 3", 3)]
-    public void A_node_that_cannot_lead_answers_an_order_with_a_voter_although_its_own_log_is_as_long(string members, long reported)
+    public void A_node_that_cannot_lead_responds_to_accept_loss_with_a_voter_although_its_own_log_is_as_long(string members, long reported)
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
@@ -148,7 +148,7 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
-    public void An_abandoned_node_misses_no_member_and_not_itself()
+    public void An_abandoned_node_reports_no_missing_members_not_even_itself()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 }).Append(3, At(3, 3), 0);
         for (int i = 0; i < 12; i++) node.TimeOut();
@@ -156,7 +156,7 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
-    public void A_node_that_may_be_no_voter_any_more_tells_of_its_own_log_as_the_longest()
+    public void A_node_that_may_no_longer_be_a_voter_reports_its_own_log_as_the_longest()
     {
         ScriptedRaft node = Start(Lost with { Logged = (3, "(1) 2 3") });
         Order(node);
@@ -206,7 +206,7 @@ public sealed class LossDecisionTests
     }
 
     [Fact]
-    public void Members_are_missed_only_without_a_leader_and_never_by_an_older_image()
+    public void Members_are_reported_missing_only_without_a_leader_and_never_by_a_stale_copy()
     {
         ScriptedRaft node = LongUnanswered(Lost);
         Assert.Equal([RecoveryStage.MembersMissing], node.Stages);
@@ -218,7 +218,7 @@ public sealed class LossDecisionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Silence_counts_anew_when_a_leader_has_taken_the_node_on(bool byHeartbeat)
+    public void Contact_from_a_leader_resets_the_silence_of_the_missing_members(bool byHeartbeat)
     {
         ScriptedRaft node = LongUnanswered(Lost);
         if (byHeartbeat) node.From(2, new Heartbeat(2, 0, 1));

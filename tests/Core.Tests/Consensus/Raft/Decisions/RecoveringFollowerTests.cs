@@ -23,14 +23,14 @@ public sealed class RecoveringFollowerTests
     [InlineData(2, 2, false)]
     [InlineData(2, 1, true)]
     [InlineData(3, 2, true)]
-    public void A_target_that_is_reached_already_ends_the_recovery_if_the_leader_of_the_term_names_it(uint from, long term, bool isRecovering)
+    public void A_target_that_is_already_reached_ends_the_recovery_if_the_leader_of_the_term_names_it(uint from, long term, bool isRecovering)
     {
         ScriptedRaft node = Recovering(out RecoveryNotice target).Append(2, At(2, 3), 3);
         Assert.Equal(isRecovering, node.From(from, target with { Term = term }).Raft.IsRecovering);
     }
 
     [Fact]
-    public void A_target_holds_that_comes_before_anything_else_of_a_new_leader_has_fitted()
+    public void A_target_is_kept_if_it_arrives_before_any_append_of_a_new_leader_has_matched()
     {
         ScriptedRaft node = Recovering(out RecoveryNotice target).HearLeader(3).From(2, target with { Term = 3 });
         Assert.False(node.Append(3, At(2, 3), 3).Raft.IsRecovering);
@@ -44,7 +44,7 @@ public sealed class RecoveringFollowerTests
     }
 
     [Fact]
-    public void A_target_of_another_recovery_is_answered_with_this_one_or_with_the_news_that_there_is_none()
+    public void A_target_for_another_recovery_gets_a_response_with_the_current_recovery_or_a_notice_that_there_is_none()
     {
         ScriptedRaft node = Recovering(out RecoveryNotice target).Append(2, At(2, 3), 3);
         Assert.Equal([(RecoveryStep.Request, target.Id)], Notices(node.From(2, target with { Id = target.Id + 1 })));
@@ -52,7 +52,7 @@ public sealed class RecoveringFollowerTests
     }
 
     [Fact]
-    public void An_older_image_does_not_recover_by_reaching_a_target()
+    public void A_stale_copy_does_not_recover_by_reaching_a_target()
     {
         ScriptedRaft node = Recovering(out RecoveryNotice target, RecoveryReason.Superseded).From(2, target).Append(2, At(2, 3), 3);
         Assert.Equal(RecoveryReason.Superseded, node.Raft.Recovery);

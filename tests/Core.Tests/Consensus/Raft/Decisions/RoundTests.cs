@@ -20,7 +20,7 @@ public sealed class RoundTests
     }
 
     [Fact]
-    public void The_only_voter_answers_a_read_in_its_pass_and_asks_no_learner()
+    public void The_only_voter_serves_a_read_in_its_pass_and_asks_no_learner()
     {
         ScriptedRaft node = Read(Leading(new() { Members = "1 (2)" }));
         Assert.Empty(node.Sent);
@@ -28,7 +28,7 @@ public sealed class RoundTests
     }
 
     [Fact]
-    public void A_read_whose_round_is_confirmed_is_answered_with_the_first_commit_of_the_term()
+    public void A_read_whose_round_is_confirmed_is_served_with_the_first_commit_of_the_term()
     {
         ScriptedRaft node = Read(Start().Win().Sync()).Confirmed(2);
         Assert.Null(Answer(node));
@@ -38,7 +38,7 @@ public sealed class RoundTests
     [Theory]
     [InlineData(0, 12.5)]
     [InlineData(95, 5)]
-    public void Reads_behind_a_young_round_wake_the_leader_for_the_next_one_or_for_the_heartbeat(int sinceBeatMs, double waitMs)
+    public void Reads_after_a_recent_round_wake_the_leader_for_the_next_round_or_for_the_heartbeat(int sinceBeatMs, double waitMs)
     {
         ScriptedRaft node = Read(Read(Leading().Wait(sinceBeatMs)));
         Assert.Empty(node.Sent);
@@ -97,7 +97,7 @@ public sealed class RoundTests
     [Theory]
     [InlineData(420, 380, 315)]
     [InlineData(4000, 500, 750)]
-    public void Lease_and_tenure_rest_on_the_shortest_protection_among_the_members(uint protectsMs, int leaseMs, int tenureMs)
+    public void Lease_and_tenure_are_based_on_the_shortest_protection_among_the_members(uint protectsMs, int leaseMs, int tenureMs)
     {
         ScriptedRaft node = Leading(new() { AreNamed = true }).Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstLife, Formed, ProtectsMs: protectsMs));
         node.Wait(1000).Tick().Confirmed(2);
@@ -110,7 +110,7 @@ public sealed class RoundTests
     [InlineData(2000, 500)]
     [InlineData(2001, 1000)]
     [InlineData(5000, 1000)]
-    public void A_tenure_has_no_gap_beside_a_member_with_a_shorter_timeout_and_others_cost_no_more_heartbeats(uint protectsMs, int intervalMs)
+    public void A_tenure_has_no_gap_with_a_member_that_has_a_shorter_timeout_and_other_members_cost_no_extra_heartbeats(uint protectsMs, int intervalMs)
     {
         ScriptedRaft node = TunedBeside(protectsMs);
         for (int beat = 0; beat < 10; beat++)
@@ -124,7 +124,7 @@ public sealed class RoundTests
     [Theory]
     [InlineData(0, 1000)]
     [InlineData(1, 1)]
-    public void No_timeout_that_a_peer_names_keeps_the_leader_beating_without_a_pause(uint protectsMs, int intervalMs)
+    public void No_timeout_that_a_peer_reports_makes_the_leader_send_heartbeats_without_a_pause(uint protectsMs, int intervalMs)
     {
         ScriptedRaft node = TunedBeside(protectsMs);
         Assert.Equal(node.Now + Ms(intervalMs), node.Raft.NextDeadline);

@@ -16,7 +16,7 @@ public sealed class SnapshotDecisionTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]
-    public void A_saved_snapshot_takes_the_place_of_one_that_is_not_newer(long index, bool isTaken)
+    public void A_saved_snapshot_replaces_one_that_is_not_newer(long index, bool isTaken)
     {
         ScriptedRaft node = Start(new() { Compacted = 2 });
         node.Raft.OnSnapshotSaved(SnapshotAt(1, index), node.Now);
@@ -24,7 +24,7 @@ public sealed class SnapshotDecisionTests
     }
 
     [Fact]
-    public void Members_of_before_a_saved_snapshot_are_forgotten()
+    public void Memberships_from_before_a_saved_snapshot_are_forgotten()
     {
         ScriptedRaft node = Start(new() { Members = "1 2 3 (4)", Logged = (2, "1 2 3"), Committed = 3 });
         Assert.True(node.Raft.MayHaveLeft(N4));
@@ -38,7 +38,7 @@ public sealed class SnapshotDecisionTests
     [InlineData(101, false, false, 3)]
     [InlineData(102, true, false, 3)]
     [InlineData(102, false, true, 3)]
-    public void Entries_are_retained_unless_they_are_too_many_bytes_or_lack_data_or_room_is_short(long bytesMax, bool lacksData, bool isShort, long dropped)
+    public void Entries_are_retained_unless_they_are_too_large_or_lack_data_or_free_space_is_low(long bytesMax, bool lacksData, bool isShort, long dropped)
     {
         ScriptedRaft node = Start(new() { Committed = 3, Snapshots = new SnapshotPolicy { RetainedEntries = 2, LogBytesMax = bytesMax } });
         node.Raft.OnStateOpened(isCheckpoint: false, lacksData);
@@ -51,7 +51,7 @@ public sealed class SnapshotDecisionTests
     [Theory]
     [InlineData(3, false)]
     [InlineData(2, true)]
-    public void A_snapshot_of_what_is_committed_here_is_acknowledged_and_not_stored(long committed, bool isStored)
+    public void A_snapshot_of_entries_that_are_already_committed_locally_is_acknowledged_and_not_stored(long committed, bool isStored)
     {
         ScriptedRaft node = Start(new() { Committed = committed }).From(2, new SnapshotChunk(2, SnapshotAt(2, 3), 0));
         Assert.Equal(isStored ? 1 : 0, node.Requests.OfType<SnapshotRequest.Store>().Count());
@@ -124,7 +124,7 @@ public sealed class SnapshotDecisionTests
     }
 
     [Fact]
-    public void A_follower_tells_people_of_a_snapshot_without_data_that_its_leader_has_sent()
+    public void A_follower_reports_a_snapshot_without_data_that_its_leader_has_sent()
     {
         Assert.Equal([new WitnessEvent(WitnessStage.NotAgreed, N2)], NotAgreed(Receiving(Ahead), Ahead).Events);
         Assert.Empty(NotAgreed(Receiving(Ahead).HearLeader(3), Ahead).Events);
@@ -151,7 +151,7 @@ public sealed class SnapshotDecisionTests
     }
 
     [Fact]
-    public void Bytes_are_sent_only_by_the_leader_that_has_asked_for_them_and_for_the_transfer_under_way()
+    public void Snapshot_bytes_are_sent_only_by_the_leader_that_requested_them_and_only_for_the_current_transfer()
     {
         ScriptedRaft node = Sending(out SnapshotRequest.Read read);
         Assert.True(node.Raft.MaySendSnapshot(read, 0, node.Now));

@@ -23,7 +23,7 @@ public sealed class StartAndPassTests
     }
 
     [Fact]
-    public void What_the_snapshot_holds_is_committed_from_the_start()
+    public void The_entries_in_the_snapshot_are_committed_at_startup()
     {
         RaftNode raft = Start(new() { Compacted = 2 }).Raft;
         Assert.Equal(At(1, 2), raft.Snapshot.Last);
@@ -34,7 +34,7 @@ public sealed class StartAndPassTests
     public void A_log_with_an_entry_without_data_makes_a_witness() => Assert.True(Start(new() { Kind = EntryKind.Omitted }).Raft.IsWitness);
 
     [Fact]
-    public void A_node_on_another_directory_than_the_members_know_says_so_at_its_start() =>
+    public void A_node_on_a_directory_that_the_members_do_not_know_reports_that_it_is_replaced_at_startup() =>
         Assert.Equal([MembershipStage.Replaced], Start(new() { AreNamed = true, Directory = 1001 }).Standings);
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class StartAndPassTests
     [InlineData(RecoveryReason.UnsyncedLost, true, 2, RecoveryStage.Began)]
     [InlineData(RecoveryReason.UnsyncedLost, false, 3, RecoveryStage.Began)]
     [InlineData(RecoveryReason.Damaged, true, 3, RecoveryStage.Began)]
-    public void A_power_loss_takes_nothing_from_a_node_that_belongs_to_no_cluster(RecoveryReason reason, bool isInitial, int compacted, RecoveryStage stage)
+    public void A_node_that_belongs_to_no_cluster_needs_no_recovery_after_a_power_loss(RecoveryReason reason, bool isInitial, int compacted, RecoveryStage stage)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial, Compacted = compacted });
         Assert.Equal([stage], node.Stages);
@@ -55,7 +55,7 @@ public sealed class StartAndPassTests
     [InlineData(RecoveryReason.Damaged, 3, 0, false)]
     [InlineData(RecoveryReason.None, 2, 0, false)]
     [InlineData(RecoveryReason.None, 0, 1, true)]
-    public void A_state_is_shown_from_the_start_if_the_node_knows_what_was_committed(RecoveryReason reason, int compacted, long committed, bool mayShow) =>
+    public void A_state_is_visible_from_startup_if_the_node_knows_what_was_committed(RecoveryReason reason, int compacted, long committed, bool mayShow) =>
         Assert.Equal(mayShow, Start(new() { Recovery = reason, Compacted = compacted, Committed = committed }).Raft.MayShow(3));
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class StartAndPassTests
     }
 
     [Fact]
-    public void Each_change_of_role_term_or_leader_is_told_once()
+    public void Each_change_of_role_term_or_leader_is_reported_once()
     {
         ScriptedRaft node = Start();
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, NodeId.None)], node.From(2, new StaleTerm(3)).Events);
@@ -88,7 +88,7 @@ public sealed class StartAndPassTests
     }
 
     [Fact]
-    public void A_leader_forgets_a_removed_member_in_the_pass_that_tells_it()
+    public void A_leader_forgets_a_removed_member_in_the_pass_that_notifies_it()
     {
         ScriptedRaft node = Leading().Change(3, MembershipTarget.Removed).Sync().Accepted(3);
         Assert.NotNull(node.Raft.ProgressOf(N3));
@@ -113,13 +113,13 @@ public sealed class StartAndPassTests
     }
 
     [Fact]
-    public void A_node_says_that_it_is_removed_when_that_is_committed() =>
+    public void A_node_reports_its_removal_when_that_is_committed() =>
         Assert.Equal([MembershipStage.Removed], Start(new() { Logged = (3, "x1 2 3") }).Append(2, At(2, 3), 3).Standings);
 
     [Theory]
     [InlineData(false, 4)]
     [InlineData(true, 9)]
-    public void An_exclusion_ends_when_the_log_has_come_as_far_or_a_leader_that_knows_the_directory_appends(bool isKnown, long excludedAt)
+    public void An_exclusion_ends_when_the_log_reaches_its_position_or_a_leader_that_knows_the_directory_appends(bool isKnown, long excludedAt)
     {
         ScriptedRaft node = Start(new() { AreNamed = isKnown, Directory = 1000 });
         Assert.Equal([MembershipStage.Replaced], node.From(3, new IdentityNotice(2, new NodeIdentity(77), default, At(2, excludedAt))).Standings);
@@ -127,7 +127,7 @@ public sealed class StartAndPassTests
     }
 
     [Fact]
-    public void A_log_that_has_lost_an_entry_stops_the_node_with_the_gravest_broken_promise()
+    public void A_log_that_has_lost_an_entry_stops_the_node_with_the_most_serious_violated_invariant()
     {
         Assert.Contains("(C2)", BrokenByCut(Start(new() { Committed = 3 })));
         Assert.Contains("(D1)", BrokenByCut(Start()));

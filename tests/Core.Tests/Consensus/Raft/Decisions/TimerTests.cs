@@ -19,14 +19,14 @@ public sealed class TimerTests
     [InlineData("1 2 3", false, 0, 1, false)]
     [InlineData("1 2 3", true, 1, 1, false)]
     [InlineData("1 2 3", true, 0, 2, false)]
-    public void Only_the_first_voter_of_a_new_cluster_asks_at_short_intervals(string members, bool isInitial, long term, uint starts, bool isFounder)
+    public void Only_the_first_voter_of_a_new_cluster_campaigns_at_short_intervals(string members, bool isInitial, long term, uint starts, bool isFounder)
     {
         ScriptedRaft node = Start(RaftSetup.Forming with { Members = members, IsInitial = isInitial, Term = term, Starts = starts });
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(isFounder ? 100 : 1000), Ms(isFounder ? 100 : 2000));
     }
 
     [Fact]
-    public void A_founder_that_has_voted_for_another_node_waits_a_whole_timeout()
+    public void A_founder_that_has_voted_for_another_node_waits_a_full_timeout()
     {
         ScriptedRaft node = Start(RaftSetup.Forming).From(2, new VoteRequest(1, LogPosition.Origin, false, DirectoryOf(2)));
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
@@ -35,7 +35,7 @@ public sealed class TimerTests
     [Theory]
     [InlineData(4999, Role.Follower)]
     [InlineData(5000, Role.PreCandidate)]
-    public void A_node_does_not_campaign_while_a_promise_of_its_last_life_binds_it(int ms, Role role) =>
+    public void A_node_does_not_campaign_while_a_promise_of_its_previous_incarnation_binds_it(int ms, Role role) =>
         Assert.Equal(role, Start(new() { ProtectedMs = 5000 }).Wait(ms).Tick().Raft.Role);
 
     [Theory]
@@ -61,14 +61,14 @@ public sealed class TimerTests
         Assert.Equal(NodeId.None, Start(new() { Recovery = RecoveryReason.Damaged }).HearLeader().TimeOut().Raft.Leader);
 
     [Fact]
-    public void A_voter_whose_removal_may_not_be_committed_goes_on_campaigning()
+    public void A_voter_whose_removal_may_not_be_committed_keeps_campaigning()
     {
         ScriptedRaft node = Start(new() { Logged = (3, "x1 2 3") }).TimeOut().TimeOut();
         Assert.Equal([new RoleChange(Role.PreCandidate, Role.PreCandidate, 2, NodeId.None)], node.Events);
     }
 
     [Fact]
-    public void A_leader_steps_down_in_the_instant_in_which_no_majority_has_answered_for_a_timeout()
+    public void A_leader_steps_down_as_soon_as_no_majority_has_responded_for_a_timeout()
     {
         ScriptedRaft node = Leading();
         Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
@@ -80,7 +80,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_leader_beats_during_a_transfer_and_wakes_to_give_it_up()
+    public void A_leader_sends_heartbeats_during_a_transfer_and_wakes_to_abort_it()
     {
         ScriptedRaft node = Leading();
         Assert.True(node.Raft.TransferLeadership(N2, node.Now));
@@ -122,7 +122,7 @@ public sealed class TimerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_disk_hangs_since_the_older_of_a_write_and_a_read_of_a_snapshot(bool isReadFirst)
+    public void A_disk_hang_is_measured_from_the_older_of_a_write_and_a_snapshot_read(bool isReadFirst)
     {
         ScriptedRaft node = Start(new() { Compacted = 3 }).Win().Sync().Accepted(2);
         var lacksAll = new AppendRejected(3, 3, LogPosition.Origin, 0);
@@ -133,7 +133,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_long_read_that_gets_on_does_not_hang()
+    public void A_long_read_that_makes_progress_does_not_count_as_hanging()
     {
         ScriptedRaft node = Start(new() { Compacted = 3 }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0)).Wait(500);
         node.Raft.OnSnapshotReadGoesOn(node.Now);
@@ -157,7 +157,7 @@ public sealed class TimerTests
     [InlineData(true, true, true)]
     [InlineData(false, true, false)]
     [InlineData(true, false, false)]
-    public void A_leader_hands_over_when_the_others_have_committed_what_it_has_had_no_room_for_for_a_timeout(bool haveRoom, bool staysFull, bool handsOver)
+    public void A_leader_whose_disk_is_full_for_a_timeout_hands_over_if_the_others_have_committed_its_entries(bool haveRoom, bool staysFull, bool handsOver)
     {
         ScriptedRaft node = Leading().Propose();
         node.Raft.IsStorageFull = true;
@@ -168,7 +168,7 @@ public sealed class TimerTests
     }
 
     [Fact]
-    public void A_leader_without_room_tries_again_after_ten_timeouts()
+    public void A_leader_with_a_full_disk_retries_the_handover_after_ten_timeouts()
     {
         ScriptedRaft node = Leading().Propose().Accepted(2).Accepted(3);
         node.Raft.IsStorageFull = true;

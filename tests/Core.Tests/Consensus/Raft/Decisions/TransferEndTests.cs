@@ -46,7 +46,7 @@ public sealed class TransferEndTests
     [InlineData(1, false, false)]
     [InlineData(5000, false, true)]
     [InlineData(1, true, true)]
-    public void A_leader_says_once_that_it_has_dropped_the_entries_behind_a_state_on_its_way(int written, bool isDiskShort, bool isDropped)
+    public void A_leader_reports_once_that_it_has_dropped_the_entries_after_a_snapshot_in_transit(int written, bool isDiskShort, bool isDropped)
     {
         _leader.Raft.IsRoomShort = isDiskShort;
         SaveAfter(written);
@@ -56,7 +56,7 @@ public sealed class TransferEndTests
     }
 
     [Fact]
-    public void A_leader_says_that_it_has_deleted_the_file_on_its_way()
+    public void A_leader_reports_that_it_has_deleted_the_file_in_transit()
     {
         SaveAfter(1);
 
@@ -66,7 +66,7 @@ public sealed class TransferEndTests
     }
 
     [Fact]
-    public void A_leader_says_once_that_it_has_dropped_entries_that_a_follower_needs_behind_its_new_state()
+    public void A_leader_reports_once_that_it_has_dropped_entries_that_a_follower_needs_after_its_new_snapshot()
     {
         // This is more than the leader sends without a response.
         for (int i = 0; i < 5; i++) _leader.Propose(1000).Sync().Accepted(2);

@@ -27,7 +27,7 @@ public sealed class VoterTests
     [InlineData(5, 3, 3, Given)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
-    public void A_pre_vote_is_answered_as_the_vote_would_be_and_changes_nothing(long term, long last, uint votedFor, string? refusal)
+    public void A_pre_vote_gets_the_response_that_the_vote_would_and_changes_nothing(long term, long last, uint votedFor, string? refusal)
     {
         ScriptedRaft node = Rested(new() { Term = 5, VotedFor = votedFor });
         TimeSpan deadline = node.Raft.NextDeadline;
@@ -44,7 +44,7 @@ public sealed class VoterTests
     [InlineData(5, 3, 3, Given)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
-    public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_refusal_does_neither(long term, long last, uint votedFor, string? refusal)
+    public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_rejection_does_neither(long term, long last, uint votedFor, string? refusal)
     {
         ScriptedRaft node = Start(new() { Term = 5, VotedFor = votedFor }).Wait(5000).From(2, new VoteRequest(term, At(2, last), false));
         bool isGranted = refusal is null;
@@ -60,7 +60,7 @@ public sealed class VoterTests
         Assert.True(Rested(new() { VotedFor = 2 }).From(2, new VoteRequest(2, At(2, 3), false)).Written.IsEmpty);
 
     [Fact]
-    public void A_recovering_node_gives_neither_vote()
+    public void A_recovering_node_grants_neither_a_pre_vote_nor_a_vote()
     {
         ScriptedRaft node = Rested(new() { Recovery = RecoveryReason.UnsyncedLost });
         Assert.Equal(NotCounting, Refusal(node.From(2, new PreVoteRequest(3, At(2, 3)))));
@@ -71,13 +71,13 @@ public sealed class VoterTests
     [InlineData(0, false, Protecting)]
     [InlineData(2, false, null)]
     [InlineData(0, true, null)]
-    public void While_a_leader_is_protected_only_a_given_vote_is_repeated_or_a_transfer_followed(uint votedFor, bool isTransfer, string? refusal) =>
+    public void While_a_leader_is_protected_a_vote_is_granted_only_if_it_was_already_given_or_is_for_a_transfer(uint votedFor, bool isTransfer, string? refusal) =>
         Assert.Equal(refusal, Refusal(Start(new() { VotedFor = votedFor }).From(2, new VoteRequest(2, At(2, 3), isTransfer))));
 
     [Theory]
     [InlineData(999, Protecting)]
     [InlineData(1000, null)]
-    public void A_leader_is_protected_for_the_shortest_election_timeout_after_it_was_heard(int silentMs, string? refusal) =>
+    public void A_leader_is_protected_for_the_shortest_election_timeout_after_its_last_contact(int silentMs, string? refusal) =>
         Assert.Equal(refusal, Refusal(Rested().HearLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class VoterTests
     [InlineData("1 2 3", 2, 5000, null)]
     [InlineData("1 (2)", 2, 1000, null)]
     [InlineData("1 2 3", 0, 0, null)]
-    public void After_a_start_a_leader_that_there_may_have_been_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? refusal)
+    public void After_startup_a_possible_earlier_leader_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? refusal)
     {
         ScriptedRaft node = Start(new() { Members = members, Log = [], Term = term, ProtectedMs = 5000 });
         Assert.Equal(refusal, Refusal(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
@@ -99,7 +99,7 @@ public sealed class VoterTests
     [InlineData(1000, null)]
     [InlineData(1001, Given)]
     [InlineData(0, Given)]
-    public void A_member_votes_only_when_its_own_directory_is_asked_and_then_again(ulong voter, string? refusal)
+    public void A_member_grants_and_repeats_a_vote_only_if_the_request_names_its_own_directory(ulong voter, string? refusal)
     {
         ScriptedRaft node = Rested(new() { AreNamed = true });
         var request = new VoteRequest(3, At(2, 3), false, DirectoryOf(2), new NodeIdentity(voter));
@@ -119,7 +119,7 @@ public sealed class VoterTests
     [Theory]
     [InlineData(0, Given)]
     [InlineData(1000, null)]
-    public void A_node_that_has_heard_of_a_cluster_helps_to_form_no_other(ulong voter, string? refusal)
+    public void A_node_that_knows_of_a_cluster_does_not_help_to_form_another(ulong voter, string? refusal)
     {
         ScriptedRaft node = Start(RaftSetup.Forming).From(3, new IdentityNotice(1, new NodeIdentity(77), default, At(1, 5)));
         Assert.Equal(refusal, Refusal(node.From(2, new PreVoteRequest(1, LogPosition.Origin, DirectoryOf(2), new NodeIdentity(voter)))));
@@ -128,7 +128,7 @@ public sealed class VoterTests
     [Theory]
     [InlineData(2, 1)]
     [InlineData(3, 0)]
-    public void A_candidate_that_is_no_member_hears_so_with_a_refusal(long last, int notices)
+    public void A_rejected_candidate_that_is_not_a_member_also_gets_an_identity_notice(long last, int notices)
     {
         ScriptedRaft node = Rested(new() { AreNamed = true }).From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
         Assert.Equal(notices, node.SentTo<IdentityNotice>(4).Length);
@@ -139,7 +139,7 @@ public sealed class VoterTests
     [InlineData("w1 2 3", 3, 1000, false)]
     [InlineData("w1 2 3", 2, 999, false)]
     [InlineData("1 2 3", 2, 1000, false)]
-    public void A_witness_without_a_leader_tells_a_shorter_candidate_what_it_has_witnessed(string members, long last, int ms, bool tells)
+    public void A_witness_without_a_leader_reports_its_last_position_to_a_candidate_with_a_shorter_log(string members, long last, int ms, bool tells)
     {
         ScriptedRaft node = Start(new() { Members = members }).Wait(ms).From(2, new PreVoteRequest(3, At(2, last)));
         Assert.Equal(tells ? [(RecoveryStep.Witnessed, At(2, 3))] : [], node.SentTo<RecoveryNotice>(2).Select(notice => (notice.Step, notice.Last)));
@@ -150,7 +150,7 @@ public sealed class VoterTests
     [InlineData(3, false, false)]
     [InlineData(2, false, false)]
     [InlineData(4, true, false)]
-    public void People_hear_of_a_witness_that_is_ahead_while_there_is_no_leader(long witnessed, bool hasLeader, bool isTold)
+    public void A_witness_that_is_ahead_is_reported_while_there_is_no_leader(long witnessed, bool hasLeader, bool isTold)
     {
         ScriptedRaft node = hasLeader ? Start().HearLeader() : Start();
         node.From(3, new RecoveryNotice(2, RecoveryStep.Witnessed, 0, At(2, witnessed), default, true, false));

@@ -12,7 +12,7 @@ public sealed class AbandonedTests
     private static readonly LogPosition Committed = new(1, 10);
 
     [Fact]
-    public void A_node_with_a_snapshot_of_what_was_given_up_takes_part_no_more_and_no_node_ends()
+    public void A_node_with_a_snapshot_of_discarded_entries_is_abandoned_and_no_node_crashes()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
         Assert.Equal(8, leader.Raft.Log.LastIndex);
@@ -21,7 +21,7 @@ public sealed class AbandonedTests
     }
 
     [Fact]
-    public void A_node_with_a_log_of_what_was_given_up_takes_part_no_more_and_no_node_ends()
+    public void A_node_with_a_log_of_discarded_entries_is_abandoned_and_no_node_crashes()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: false);
         Beat(cluster, 3);
@@ -29,7 +29,7 @@ public sealed class AbandonedTests
     }
 
     [Fact]
-    public void It_does_not_count_for_entries_that_it_does_not_hold()
+    public void An_abandoned_node_does_not_count_for_entries_that_it_does_not_hold()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
         cluster.Cut(3);
@@ -42,7 +42,7 @@ public sealed class AbandonedTests
     }
 
     [Fact]
-    public void It_grants_no_vote_does_not_campaign_and_keeps_no_leader_in_office()
+    public void An_abandoned_node_grants_no_vote_does_not_campaign_and_keeps_no_leader_in_office()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
         Beat(cluster, 3);
@@ -59,7 +59,7 @@ public sealed class AbandonedTests
 
     /// <summary>The next leader is notified too, and, like the previous one, does not crash.</summary>
     [Fact]
-    public void The_next_leader_does_not_count_it_either()
+    public void The_next_leader_does_not_count_an_abandoned_node_either()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
         Beat(cluster, 3);
@@ -76,7 +76,7 @@ public sealed class AbandonedTests
 
     /// <summary>"My log ends before your entry" was true when the leader had just been elected, and the entry is its own.</summary>
     [Fact]
-    public void A_late_contradiction_says_nothing_about_entries_of_the_leaders_own_term()
+    public void A_late_contradiction_about_entries_of_the_leaders_own_term_abandons_no_node()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -116,7 +116,7 @@ public sealed class AbandonedTests
 
     /// <summary>The leader compares positions itself, because the follower may detect late, or never, that its log was discarded.</summary>
     [Fact]
-    public void A_claim_of_another_entry_than_the_leaders_does_not_count()
+    public void A_claim_of_an_entry_that_differs_from_the_leaders_does_not_count()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

@@ -33,7 +33,7 @@ public sealed class AcceptedLossTests
     }
 
     [Fact]
-    public void A_learner_that_is_away_is_waited_for()
+    public void The_voters_wait_for_an_unreachable_learner()
     {
         Cluster cluster = AllVotersLose(2);
         cluster.Cut(4);
@@ -52,7 +52,7 @@ public sealed class AcceptedLossTests
     }
 
     [Fact]
-    public void The_first_leader_after_an_accepted_loss_branches_the_history_off()
+    public void The_first_leader_after_an_accepted_loss_branches_the_lineage()
     {
         Cluster cluster = Formed(out HistoryId before);
         for (uint id = 1; id <= 3; id++) cluster[id].RestartWithout(1);
@@ -63,7 +63,7 @@ public sealed class AcceptedLossTests
 
     /// <summary>n1 has lost nothing, and knows by the votes alone that the others have accepted a loss.</summary>
     [Fact]
-    public void A_leader_that_has_lost_nothing_itself_branches_the_history_off()
+    public void A_leader_that_has_lost_nothing_itself_branches_the_lineage()
     {
         Cluster cluster = Formed(out HistoryId before);
         cluster.Cut(1);
@@ -85,7 +85,7 @@ public sealed class AcceptedLossTests
     }
 
     [Fact]
-    public void An_election_without_a_loss_leaves_the_history_as_it_is()
+    public void An_election_without_a_loss_leaves_the_lineage_unchanged()
     {
         Cluster cluster = Formed(out HistoryId before);
         cluster.Pass(cluster.Options.ElectionTimeoutMax * 2);
@@ -100,7 +100,7 @@ public sealed class AcceptedLossTests
     /// A late message from the leader before the loss has matched no entry since, so the node must still vote as one that has lost data.
     /// </summary>
     [Fact]
-    public void What_the_log_remembers_to_be_committed_does_not_end_a_recovery()
+    public void The_commit_index_stored_in_the_log_does_not_end_a_recovery()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);

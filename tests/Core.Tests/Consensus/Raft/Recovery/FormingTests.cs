@@ -43,7 +43,7 @@ public sealed class FormingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_damaged_node_hears_those_that_wait_for_it(bool isRestored)
+    public void A_node_with_a_corrupt_log_does_not_report_the_nodes_that_wait_for_it_as_missing(bool isRestored)
     {
         Cluster cluster = Forming(isRestored);
         cluster[1].RestartWithout(0, RecoveryReason.Damaged);

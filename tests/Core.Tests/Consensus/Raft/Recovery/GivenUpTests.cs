@@ -12,7 +12,7 @@ namespace DEngine.Core.Tests.Raft.Recovery;
 public sealed class GivenUpTests
 {
     [Fact]
-    public void A_node_that_was_away_keeps_what_the_others_have_given_up()
+    public void A_node_that_was_unreachable_keeps_the_entries_that_the_others_have_given_up()
     {
         Cluster cluster = WithLoss(out Member leader);
         LogPosition last = cluster[3].Raft.Log.Last;
@@ -24,7 +24,7 @@ public sealed class GivenUpTests
     }
 
     [Fact]
-    public void It_keeps_them_although_the_leader_sends_a_snapshot()
+    public void A_returning_node_keeps_given_up_entries_although_the_leader_sends_a_snapshot()
     {
         Cluster cluster = WithLoss(out Member leader);
         LogPosition last = cluster[3].Raft.Log.Last;
@@ -40,7 +40,7 @@ public sealed class GivenUpTests
     /// A restarted node forgets that it is abandoned. The leader must not rely on its earlier notice, or the node would never find out again.
     /// </summary>
     [Fact]
-    public void It_is_abandoned_again_after_a_restart()
+    public void An_abandoned_node_is_abandoned_again_after_a_restart()
     {
         Cluster cluster = WithLoss(out Member leader);
         Return(cluster, leader);
@@ -86,7 +86,7 @@ public sealed class GivenUpTests
     /// n3 has entries that were never committed. A leader without them was elected by nodes that had lost nothing, and n1 had lost something before.
     /// </summary>
     [Fact]
-    public void What_a_later_leader_had_not_was_not_given_up()
+    public void Entries_that_a_later_leader_did_not_have_do_not_count_as_given_up()
     {
         var cluster = new Cluster(5, isForming: true);
         Member first = cluster.Elect(3);
@@ -113,7 +113,7 @@ public sealed class GivenUpTests
 
     /// <summary>A voter learned the candidate's term, lost the end of its log, accepted that loss, and then voted.</summary>
     [Fact]
-    public void What_a_leader_writes_is_not_given_up_by_its_own_voters()
+    public void The_entries_of_a_leaders_own_term_are_not_given_up_by_its_voters()
     {
         var cluster = new Cluster(3, isForming: true);
         Beat(cluster, cluster.Elect(1), 1);

@@ -9,7 +9,7 @@ public sealed class LateWordTests
     [Theory]
     [InlineData(false, "1 1 1")]
     [InlineData(true, "1")]
-    public void A_damaged_log_is_extended_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
+    public void A_corrupt_log_is_extended_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
     {
         Cluster cluster = Damaged(lost: 2);
         if (isAccepted) cluster[1].AcceptLoss();
@@ -29,7 +29,7 @@ public sealed class LateWordTests
     }
 
     [Fact]
-    public void A_fill_of_which_the_log_holds_everything_ends_the_recovery_and_changes_no_entry()
+    public void A_repair_whose_entries_are_all_in_the_log_ends_the_recovery_and_changes_no_entry()
     {
         Cluster cluster = Damaged(lost: 0);
         Entry[] fills = Cluster.Entries(2, 1);
@@ -59,7 +59,7 @@ public sealed class LateWordTests
     }
 
     [Fact]
-    public void The_target_of_another_recovery_ends_nothing_and_is_answered_by_a_request_for_this_one()
+    public void The_target_of_another_recovery_ends_nothing_and_causes_a_new_request_for_the_current_one()
     {
         Cluster cluster = Asking(out Letter letter);
         var request = (RecoveryNotice)letter.Message;

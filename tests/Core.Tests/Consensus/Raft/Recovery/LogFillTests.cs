@@ -10,7 +10,7 @@ namespace DEngine.Core.Tests.Raft.Recovery;
 public sealed class LogFillTests
 {
     [Fact]
-    public void A_whole_log_fills_the_gap_in_one_answer()
+    public void A_complete_log_fills_the_gap_in_one_response()
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
@@ -19,7 +19,7 @@ public sealed class LogFillTests
     }
 
     [Fact]
-    public void Two_peers_of_which_neither_has_everything_fill_it_together()
+    public void Two_peers_with_incomplete_logs_fill_the_gap_together()
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
@@ -42,7 +42,7 @@ public sealed class LogFillTests
     }
 
     [Fact]
-    public void Whoever_has_another_entry_at_that_index_knows_nothing_of_it()
+    public void A_peer_with_a_different_entry_at_the_anchor_index_does_not_respond()
     {
         var fill = Fill(Piece(6, 3, 3));
         RaftLog other = Log(1, 1, 1, 1, 1, 2, 2);
@@ -51,7 +51,7 @@ public sealed class LogFillTests
 
     /// <summary>The lost entries may also have replaced entries before the gap.</summary>
     [Fact]
-    public void What_precedes_the_gap_is_replaced_where_it_had_been_superseded()
+    public void Superseded_entries_before_the_gap_are_replaced()
     {
         RaftLog log = Log(1, 1, 1, 1);
         var fill = Fill(Piece(6, 3));
@@ -71,7 +71,7 @@ public sealed class LogFillTests
     }
 
     [Fact]
-    public void A_late_answer_to_an_earlier_question_is_no_news()
+    public void A_late_response_to_an_earlier_request_makes_no_progress()
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
@@ -83,7 +83,7 @@ public sealed class LogFillTests
     }
 
     [Fact]
-    public void An_answer_is_as_large_as_it_may_be_and_the_rest_is_asked_for_again()
+    public void A_response_is_as_large_as_the_limit_allows_and_the_rest_is_requested_again()
     {
         RaftLog log = Log(1);
         long[] terms = [.. Enumerable.Repeat(1L, 50)];
@@ -95,7 +95,7 @@ public sealed class LogFillTests
     }
 
     [Fact]
-    public void What_a_snapshot_has_overtaken_is_not_filled()
+    public void A_gap_that_a_snapshot_has_overtaken_is_not_filled()
     {
         var log = new RaftLog(4, new LogPosition(2, 3));
         var fill = Fill(Piece(5, 3));
@@ -104,7 +104,7 @@ public sealed class LogFillTests
 
     /// <summary>Every node has lost two entries, and no entry is lost on all of them.</summary>
     [Fact]
-    public void Pieces_between_gaps_help_oneself_and_others()
+    public void Entries_between_gaps_are_used_both_locally_and_by_peers()
     {
         RaftLog log = Log(1, 1);
         var fill = Fill(Piece(4, 1, 2, 2), Piece(8, 3));

@@ -10,7 +10,7 @@ namespace DEngine.Core.Tests.Raft.Recovery;
 public sealed class RecoveryTests
 {
     [Fact]
-    public void Who_is_recovering_grants_nothing_and_does_not_campaign()
+    public void A_recovering_node_grants_no_vote_and_does_not_campaign()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(1);
@@ -30,7 +30,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void What_it_has_acknowledged_meanwhile_is_committed_when_it_says_that_it_has_recovered()
+    public void Entries_that_a_recovering_node_acknowledged_are_committed_when_it_reports_that_it_has_recovered()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster.Cut(3);
@@ -44,7 +44,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void What_it_acknowledges_does_not_commit_anything()
+    public void Acknowledgements_from_a_recovering_node_commit_nothing()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(2);
@@ -59,7 +59,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_confirms_no_lease_and_no_read()
+    public void A_recovering_node_confirms_no_lease_and_no_read()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(1);
@@ -73,7 +73,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_counts_again_when_it_holds_what_the_leader_held_on_contact_and_that_is_committed()
+    public void A_recovering_node_counts_again_when_it_holds_what_the_leader_held_on_contact_and_that_is_committed()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(3);
@@ -97,7 +97,7 @@ public sealed class RecoveryTests
     /// </summary>
     /// <summary>Entry A is the recovery target, and the other nodes commit it. Entry B follows A and is the last entry.</summary>
     [Fact]
-    public void What_it_has_acknowledged_meanwhile_is_committed_when_it_counts_again()
+    public void Entries_that_a_recovering_node_acknowledged_are_committed_when_it_counts_again()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         leader.Propose(1);
@@ -146,7 +146,7 @@ public sealed class RecoveryTests
     /// history. A negative round number means that the round was received but not confirmed.
     /// </summary>
     [Fact]
-    public void A_commit_index_is_believed_only_as_far_as_this_life_has_matched()
+    public void A_commit_index_is_trusted_only_as_far_as_the_current_incarnation_has_matched()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(3, RecoveryReason.Damaged);
@@ -160,7 +160,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Late_acknowledgements_of_an_earlier_life_do_not_hide_what_was_lost()
+    public void Late_acknowledgements_from_an_earlier_incarnation_do_not_hide_a_loss()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         long last = leader.Raft.Log.LastIndex;
@@ -179,7 +179,7 @@ public sealed class RecoveryTests
 
     /// <summary>A late copy of a recovery request makes the leader think that an intact node is recovering. The node corrects that.</summary>
     [Fact]
-    public void A_late_request_does_not_stop_a_node_that_is_whole_from_counting()
+    public void A_late_request_does_not_stop_an_intact_node_from_counting()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster.Deliver(2, 1, new RecoveryNotice(leader.Raft.Term, RecoveryStep.Request, 77, default, RecoveryReason.UnsyncedLost, true, true));
@@ -193,7 +193,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void When_a_majority_is_hit_nobody_is_elected_until_every_voter_has_reported()
+    public void When_a_majority_has_lost_entries_no_leader_is_elected_until_every_voter_has_reported()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         string all = Cluster.Terms(leader.Raft);
@@ -217,7 +217,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void An_operator_can_order_what_is_left_to_go_on()
+    public void An_operator_can_make_the_remaining_nodes_continue()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         string all = Cluster.Terms(leader.Raft);
@@ -275,7 +275,7 @@ public sealed class RecoveryTests
 
     /// <summary>n3 has everything and is running, so the others wait for it regardless of the admin request.</summary>
     [Fact]
-    public void An_order_to_accept_a_loss_is_answered_with_the_longest_log_that_is_known()
+    public void A_request_to_accept_a_loss_returns_the_longest_known_log()
     {
         Cluster cluster = WithEntries(3, out _);
         for (uint id = 1; id <= 2; id++) cluster[id].RestartWithout(1, RecoveryReason.Damaged);
@@ -329,7 +329,7 @@ public sealed class RecoveryTests
     /// Seed 95 of an earlier swarm: two of three came back recovering under a leader that could commit nothing, and all three waited for one another.
     /// </summary>
     [Fact]
-    public void A_leader_whose_majority_is_recovering_makes_room()
+    public void A_leader_whose_majority_is_recovering_steps_down()
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(1);
@@ -345,7 +345,7 @@ public sealed class RecoveryTests
 
     /// <summary>One node of three is down, and another loses power once. No majority has lost data, and yet no leader can be elected.</summary>
     [Fact]
-    public void Who_waits_for_silent_members_says_so_after_a_while_and_gives_nothing_up()
+    public void A_node_that_waits_for_silent_members_reports_them_after_a_while_and_gives_nothing_up()
     {
         Cluster cluster = WithEntries(3, out _);
         cluster.Cut(3);
@@ -369,7 +369,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_cluster_of_one_goes_on_and_says_what_it_may_have_lost()
+    public void A_single_node_cluster_continues_and_reports_the_possible_loss()
     {
         var cluster = new Cluster(1, logs: [[1, 1]]);
         cluster[1].RestartWithout(1);

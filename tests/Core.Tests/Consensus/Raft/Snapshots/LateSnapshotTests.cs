@@ -11,7 +11,7 @@ namespace DEngine.Core.Tests.Raft.Snapshots;
 public sealed class LateSnapshotTests
 {
     [Fact]
-    public void A_leader_takes_over_no_snapshot_of_a_history_that_was_given_up()
+    public void A_leader_installs_no_snapshot_of_a_history_that_was_given_up()
     {
         Cluster cluster = GivenUp(out SnapshotId late);
         Member leader = cluster[2];
@@ -39,7 +39,7 @@ public sealed class LateSnapshotTests
     }
 
     [Fact]
-    public void A_follower_that_hears_of_a_new_term_takes_the_snapshot_from_the_new_leader()
+    public void A_follower_that_learns_of_a_new_term_takes_the_snapshot_from_the_new_leader()
     {
         var cluster = new Cluster(3);
         var snapshot = new SnapshotId(new LogPosition(1, 5), Member.SnapshotBytes, 5);

@@ -16,7 +16,7 @@ public sealed class OlderImageTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(32)]
-    public void It_is_recognised_however_often_it_has_been_started_and_helps_nobody_to_be_elected(int starts)
+    public void A_stale_copy_is_detected_however_often_it_has_been_started_and_helps_no_node_to_be_elected(int starts)
     {
         Cluster cluster = WithForgottenEntry(starts);
         cluster.Campaign(2);
@@ -36,7 +36,7 @@ public sealed class OlderImageTests
     }
 
     [Fact]
-    public void No_order_makes_it_count_and_when_two_have_said_so_it_stays_so_over_restarts()
+    public void No_admin_request_makes_a_stale_copy_count_and_its_standing_survives_restarts_once_two_nodes_report_it()
     {
         Cluster cluster = WithForgottenEntry(starts: 1);
         cluster.Campaign(2);
@@ -66,7 +66,7 @@ public sealed class OlderImageTests
     }
 
     [Fact]
-    public void A_leader_on_one_that_meets_who_knows_better_leads_no_more()
+    public void A_leader_on_a_stale_copy_is_not_followed_by_a_node_that_knows_a_later_incarnation_and_learns_its_standing()
     {
         Cluster cluster = WithForgottenEntry(starts: 1);
         cluster.Deliver(3, 2, new Heartbeat(cluster[2].Raft.Term + 1, 0, 1));
@@ -76,7 +76,7 @@ public sealed class OlderImageTests
     }
 
     [Fact]
-    public void A_plain_restart_is_none_and_the_log_names_the_new_life()
+    public void A_plain_restart_is_not_a_stale_copy_and_the_log_records_the_new_incarnation()
     {
         Cluster cluster = Formed();
         cluster[3].Restart();
@@ -91,7 +91,7 @@ public sealed class OlderImageTests
     }
 
     [Fact]
-    public void What_was_acknowledged_in_an_earlier_life_does_not_count_once_the_next_has_been_heard()
+    public void Acknowledgements_from_an_earlier_incarnation_do_not_count_once_the_next_has_made_contact()
     {
         Cluster cluster = Formed();
         cluster.Cut(3);
@@ -108,7 +108,7 @@ public sealed class OlderImageTests
     }
 
     [Fact]
-    public void A_removed_node_that_has_restarted_is_told_and_asks_no_more()
+    public void A_removed_node_that_has_restarted_is_notified_and_stops_campaigning()
     {
         Cluster cluster = Formed();
         cluster.Cut(3);

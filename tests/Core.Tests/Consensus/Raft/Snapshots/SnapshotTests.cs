@@ -29,7 +29,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_conflicting_tail_gives_way_to_the_snapshot_once()
+    public void A_conflicting_tail_is_replaced_by_the_snapshot_once()
     {
         // Follower 3 has entries of term 2 where term 3 was committed (hashicorp/raft #697, BUGS S1).
         var cluster = new Cluster(3, logs: [[1, 1, 3, 3], [1, 1, 3, 3], [1, 1, 2, 2, 2, 2]], term: 3);
@@ -48,7 +48,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_log_that_holds_the_snapshots_end_is_kept_and_goes_on_from_there()
+    public void A_log_that_holds_the_snapshots_last_entry_is_kept()
     {
         var cluster = new Cluster(3, logs: [[1, 1, 1], [1, 1, 1], [1, 1, 1]], term: 1);
         var snapshot = new SnapshotId(new LogPosition(1, 2), Member.SnapshotBytes, 5);
@@ -61,7 +61,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void What_was_committed_is_not_taken_back_by_an_older_snapshot_nor_by_the_same_one_again()
+    public void Neither_an_older_snapshot_nor_a_repeated_one_rolls_back_committed_entries()
     {
         Cluster cluster = Behind(out Member leader, out SnapshotId snapshot);
         cluster.Heal();
@@ -80,7 +80,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_transfer_goes_on_where_it_stopped_when_the_follower_restarts()
+    public void A_transfer_resumes_where_it_stopped_when_the_follower_restarts()
     {
         Cluster cluster = Behind(out Member leader, out _);
         cluster.Heal();
@@ -116,7 +116,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_newer_snapshot_takes_the_place_of_one_that_is_gone()
+    public void A_newer_snapshot_replaces_one_that_is_gone()
     {
         Cluster cluster = Behind(out Member leader, out SnapshotId first);
         cluster.Heal();
@@ -138,7 +138,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Entries_behind_a_snapshot_on_its_way_are_kept_and_then_let_go()
+    public void Entries_after_a_snapshot_in_transit_are_retained_and_then_released()
     {
         Cluster cluster = Behind(out Member leader, out SnapshotId first);
         cluster.Heal();
@@ -160,7 +160,7 @@ public sealed class SnapshotTests
     [InlineData(2, 6, 5)]
     [InlineData(100, 6, 1)]
     [InlineData(0, 3, 4)]
-    public void What_is_kept_of_the_log(long retained, long applied, long first)
+    public void Compaction_keeps_the_retained_entries_and_those_that_are_not_applied(long retained, long applied, long first)
     {
         var cluster = new Cluster(1, snapshots: new SnapshotPolicy { RetainedEntries = retained });
         Member leader = cluster.Elect(1);
@@ -171,7 +171,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void More_bytes_than_memory_is_for_are_not_retained()
+    public void Entries_beyond_the_logs_byte_limit_are_not_retained()
     {
         var cluster = new Cluster(1, snapshots: new SnapshotPolicy { RetainedEntries = 100, LogBytesMax = 50 });
         Member leader = cluster.Elect(1);
@@ -181,7 +181,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_pace_is_kept()
+    public void A_snapshot_transfer_keeps_to_its_rate_limit()
     {
         var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 1000, BytesPerSecondMax = 1000 };
         Cluster cluster = Behind(out Member leader, out _, policy);
@@ -197,7 +197,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_crash_between_snapshot_and_cut_leaves_a_log_that_begins_behind_the_snapshot()
+    public void A_crash_between_snapshot_and_truncation_leaves_a_log_that_begins_after_the_snapshot()
     {
         // BUGS S8: the snapshot is durable, the log still ends before it.
         var assembly = new LogAssembly(new LogPosition(3, 9));
@@ -208,7 +208,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_log_that_begins_behind_a_gap_is_damage()
+    public void A_log_that_begins_after_a_gap_is_corrupt()
     {
         var assembly = new LogAssembly(new LogPosition(1, 4));
         var damage = Assert.Throws<StorageDamagedException>(() => assembly.Add(Cluster.Entry(2, 8)));
@@ -216,7 +216,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_entry_of_an_earlier_term_behind_the_snapshot_is_left_out_of_a_damaged_log_and_stops_a_whole_one()
+    public void An_entry_of_an_earlier_term_after_the_snapshot_is_dropped_from_a_corrupt_log_and_is_fatal_in_an_intact_one()
     {
         var damaged = new LogAssembly(new LogPosition(3, 4), isIncomplete: true);
         damaged.Add(Cluster.Entry(2, 5));
@@ -295,7 +295,7 @@ public sealed class SnapshotTests
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, true)]
-    public void A_leader_whose_disk_is_full_hands_over_if_the_others_have_room(bool isAnotherFull, bool goesOn)
+    public void A_leader_whose_disk_is_full_hands_over_if_the_others_have_free_space(bool isAnotherFull, bool goesOn)
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);

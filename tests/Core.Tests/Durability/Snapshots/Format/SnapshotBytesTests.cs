@@ -5,7 +5,7 @@ namespace DEngine.Core.Tests.Snapshots.Format;
 public sealed class SnapshotBytesTests
 {
     [Fact]
-    public void Bytes_are_left_out_at_the_end_and_none_are_there_after_the_release()
+    public void Shortening_removes_bytes_from_the_end_and_releasing_removes_all()
     {
         SnapshotBytes bytes = SnapshotBytes.CopyOf([1, 2, 3]);
         bytes.Shorten(2);

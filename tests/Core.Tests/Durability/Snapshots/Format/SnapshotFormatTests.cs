@@ -24,7 +24,7 @@ public sealed class SnapshotFormatTests
     }
 
     [Fact]
-    public void A_header_is_believed_only_if_it_is_whole_and_has_its_magic_and_its_checksum()
+    public void A_header_is_accepted_only_if_it_is_complete_and_has_its_magic_and_its_checksum()
     {
         Assert.True(SnapshotFormat.TryReadHeader(Header(), out LogPosition last, out uint checksum));
         Assert.Equal((new LogPosition(6, 41), BitConverter.ToUInt32(Header(), 32)), (last, checksum));
@@ -37,7 +37,7 @@ public sealed class SnapshotFormatTests
     [InlineData(1, 1, "format version 1")]
     [InlineData(3, 1, "format version 3")]
     [InlineData(2, 0x0703, "Install DEngine 7.3")]
-    public void A_sound_header_of_another_version_or_a_newer_level_is_refused_in_words(int version, int level, string words)
+    public void An_intact_header_of_another_version_or_a_newer_level_is_rejected_with_an_explanation(int version, int level, string words)
     {
         var refused = Assert.Throws<InvalidDataException>(() => SnapshotFormat.TryReadHeader(Header(version: version, level: level), out _, out _));
         Assert.Contains(words, refused.Message, StringComparison.Ordinal);

@@ -26,7 +26,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void The_first_bytes_of_a_resumed_transfer_have_the_snapshot_checked_anew_and_questions_cost_nothing()
+    public void The_first_read_of_a_resumed_transfer_verifies_the_snapshot_again_and_progress_requests_cost_nothing()
     {
         Assert.Empty(CallsFor(Read(0, 0)) + CallsFor(Read(0, 0)));
         Assert.Equal("read 10 at 40", CallsFor(Read(40, 10) with { Peer = new NodeId(3) }));
@@ -36,7 +36,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void A_transfer_from_the_front_is_checked_once()
+    public void A_transfer_from_the_beginning_is_checked_once()
     {
         Do(Read(0, 0));
         Assert.Equal("read 10 at 0", CallsFor(Read(0, 10)));
@@ -44,7 +44,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void A_read_that_goes_on_is_repeated_before_the_next_request()
+    public void An_unfinished_read_continues_before_the_next_request()
     {
         int calls = 0;
         _storage.OnRead = length => ++calls < 3 ? ISnapshotStorage.ReadGoesOn : length;
@@ -58,7 +58,7 @@ public sealed partial class SnapshotStepTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_read_without_bytes_gives_its_memory_back(bool isDamaged)
+    public void A_read_without_bytes_releases_its_memory(bool isDamaged)
     {
         SnapshotBytes before = SnapshotBytes.Rent(10);
         Span<byte> memory = before.Span;
@@ -86,7 +86,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void Without_room_for_its_bytes_a_transfer_keeps_what_it_has()
+    public void A_transfer_with_no_space_for_its_bytes_keeps_what_it_has()
     {
         Do(Store(Sent, 0, 40));
         _storage.FullAt = "receive";
@@ -95,7 +95,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void Without_room_to_begin_a_transfer_has_nothing_and_the_one_before_is_over()
+    public void A_transfer_with_no_space_to_begin_has_nothing_and_ends_the_previous_one()
     {
         Do(Store(Sent, 0, 40));
         _storage.FullAt = "expect";
@@ -105,7 +105,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void Without_room_for_its_name_a_snapshot_is_checked_again_at_the_next_question()
+    public void A_snapshot_with_no_space_for_its_name_is_checked_again_at_the_next_progress_request()
     {
         _storage.FullAt = "check";
         Assert.Equal(new SnapshotResult.Stored(Sent, 100) { IsFull = true }, Do(Store(Sent, 0, 100)));
@@ -120,7 +120,7 @@ public sealed partial class SnapshotStepTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void A_wrong_snapshot_is_let_go_of_and_begins_anew(bool lacksData, bool mayLackData)
+    public void An_invalid_snapshot_is_released_and_received_again_from_the_start(bool lacksData, bool mayLackData)
     {
         _storage.Check = restore =>
         {
@@ -135,7 +135,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void A_snapshot_that_has_come_is_not_received_again_unless_it_is_removed()
+    public void A_received_snapshot_is_not_received_again_unless_it_is_removed()
     {
         Assert.IsType<SnapshotResult.Received>(Do(Store(Sent, 0, 100)));
         Assert.Equal("remove 30", CallsFor(new SnapshotRequest.Remove(Other)));
@@ -146,7 +146,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void Each_undecided_snapshot_is_kept_beside_the_others_and_no_room_is_made_meanwhile()
+    public void Each_undecided_snapshot_is_kept_in_addition_to_the_others_and_no_space_is_freed_meanwhile()
     {
         Do(Store(Sent, 0, 100));
         Assert.Equal("retain 3, expect 30, receive 100, check", CallsFor(Store(Other, 0, 100)));

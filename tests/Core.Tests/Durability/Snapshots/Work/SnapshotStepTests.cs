@@ -40,7 +40,7 @@ public sealed partial class SnapshotStepTests : IDisposable
     [Theory]
     [InlineData(false, "retain 2")]
     [InlineData(true, "make room")]
-    public void A_save_removes_what_is_not_needed_before_and_after_it_and_lets_go_of_the_state(bool mayUseReserve, string before)
+    public void A_save_removes_unneeded_snapshots_before_and_after_it_and_releases_the_state(bool mayUseReserve, string before)
     {
         _storage.MayUseReserve = !mayUseReserve;
         _work.Add(Save() with { MayUseReserve = mayUseReserve });
@@ -85,7 +85,7 @@ public sealed partial class SnapshotStepTests : IDisposable
     }
 
     [Fact]
-    public void Each_step_of_a_save_says_whether_it_may_use_the_reserve()
+    public void Each_step_of_a_save_sets_whether_it_may_use_the_reserve()
     {
         _work.Add(Save() with { MayUseReserve = true });
         while (_work.HasWork)
@@ -100,7 +100,7 @@ public sealed partial class SnapshotStepTests : IDisposable
     [InlineData("begin")]
     [InlineData("write")]
     [InlineData("finish")]
-    public void A_save_without_room_is_dropped_and_makes_room_for_the_next(string call)
+    public void A_save_that_runs_out_of_space_is_dropped_and_frees_space_for_the_next(string call)
     {
         _storage.FullAt = call;
         Assert.Equal(new SnapshotResult.NotSaved(), Do(Save()));
@@ -144,7 +144,7 @@ public sealed partial class SnapshotStepTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_scrub_keeps_its_pace_and_tells_the_node_only_of_a_snapshot_that_it_must_replace(bool isDamaged)
+    public void The_scrub_keeps_its_pace_and_notifies_the_node_only_of_a_snapshot_that_it_must_replace(bool isDamaged)
     {
         Assert.Equal(TimeSpan.FromSeconds(61), _work.NextScrubAt);
         _storage.Found = new ScrubStep(200, EndsPass: false, Damage: "somewhere", DamagedSnapshot: isDamaged ? Sent : default);
