@@ -48,7 +48,6 @@ public sealed class ReplicationTests
         Assert.True(refusals <= refusalsMax, $"({name}) took {refusals} refusals");
     }
 
-    /// <summary>Paper figure 2, AppendEntries rule 3; BUGS L1: truncation only at a real conflict.</summary>
     [Fact]
     public void A_follower_whose_disk_has_lost_what_it_confirmed_is_brought_up_to_date_after_its_restart()
     {
@@ -72,6 +71,7 @@ public sealed class ReplicationTests
         Assert.Equal(leader.Raft.Log.LastIndex, leader.Raft.CommitIndex);
     }
 
+    /// <summary>Paper figure 2, AppendEntries rule 3; BUGS L1: truncation only at a real conflict.</summary>
     [Fact]
     public void A_late_copy_of_an_older_append_truncates_nothing()
     {

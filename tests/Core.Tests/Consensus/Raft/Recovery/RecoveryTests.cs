@@ -91,10 +91,6 @@ public sealed class RecoveryTests
         Assert.False(cluster[2].Raft.IsRecovering);
     }
 
-    /// <summary>
-    /// DESIGN §5: the leader's commit index on contact is not enough. n3 has acknowledged entry 3, which n1 and n2 hold too: committed. n1 is gone; n2, just
-    /// elected, has not committed anything in its term. Brought only to n2's commit index, n3 could help n4 and n5 to forget entry 3.
-    /// </summary>
     /// <summary>Entry A is the recovery target, and the other nodes commit it. Entry B follows A and is the last entry.</summary>
     [Fact]
     public void Entries_that_a_recovering_node_acknowledged_are_committed_when_it_counts_again()
@@ -117,6 +113,11 @@ public sealed class RecoveryTests
         Assert.Equal(last.Index, leader.Raft.CommitIndex);
     }
 
+    /// <summary>
+    /// DESIGN §5: the leader's commit index on contact is not enough. n3 has acknowledged entry 3, which is committed because n1 and n2 hold it
+    /// too. n1 is down, and n2, just elected, has committed nothing in its term. If n3 recovered only to n2's commit index, it could help n4 and
+    /// n5 to lose entry 3.
+    /// </summary>
     [Fact]
     public void The_last_index_of_a_new_leader_counts_and_not_its_commit_index()
     {
