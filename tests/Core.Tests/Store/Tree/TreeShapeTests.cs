@@ -73,8 +73,8 @@ public sealed class TreeShapeTests
         Assert.Equal(1, Validate(Leaf(1), 1));
         Assert.Equal(3, Validate(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 4)), 5, Upper()), 8));
         Broken(Leaf(1, 2), 3, "count");
-        Broken(Leaf(2, 1), 2, "keys ascend");
-        Broken(Branch(null, Leaf(1), 3, Leaf(3, 4)), 3, "neither poor nor overfull");
+        Broken(Leaf(2, 1), 2, "keys are in ascending order");
+        Broken(Branch(null, Leaf(1), 3, Leaf(3, 4)), 3, "neither underfull nor overfull");
         Broken(Branch(null, Leaf(1, 2), 4, Leaf(3, 4)), 4, "no key is below its separator");
         Broken(Branch(null, Leaf(1, 2), 2, Leaf(3, 4)), 4, "below the next separator");
         Broken(Branch(null, Leaf(1, 2), 5, Upper()), 6, "one depth");

@@ -131,8 +131,8 @@ public sealed class StartAndPassTests
     {
         Assert.Contains("(C2)", BrokenByCut(Start(new() { Committed = 3 })));
         Assert.Contains("(D1)", BrokenByCut(Start()));
-        Assert.Contains("what a leader has given is in the log", BrokenByCut(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
-        Assert.Contains("a leader sends what is in its log", BrokenByCut(Leading().Propose()));
+        Assert.Contains("the index that matches the leader's log does not exceed", BrokenByCut(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
+        Assert.Contains("a peer's next index is at most one past the leader's last index", BrokenByCut(Leading().Propose()));
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class StartAndPassTests
             () => raft.Tick(now),
             () => raft.FinishPass(now),
         ];
-        Assert.All(inputs, input => Assert.Contains("the monotonic clock does not go back", Assert.Throws<InvariantViolationException>(input).Message));
+        Assert.All(inputs, input => Assert.Contains("the monotonic clock never goes backward", Assert.Throws<InvariantViolationException>(input).Message));
     }
 
     private static string BrokenByCut(ScriptedRaft node)
