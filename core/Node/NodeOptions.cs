@@ -63,6 +63,11 @@ public sealed record NodeOptions
     /// </summary>
     internal bool JoinsByItself { get; init; } = true;
 
+    /// <summary>
+    /// The data directory that messages tell a developer to delete, or null if the node must never accept edited code (see <see cref="Machines.CodeEdits"/>).
+    /// </summary>
+    internal string? DevelopmentDirectory { get; init; }
+
     /// <summary>The nodes to which a leader that is not one of them transfers leadership. If several are healthy, the first one is chosen.</summary>
     internal IReadOnlyList<NodeId> PreferredLeaders { get; init; } = [];
 

@@ -39,6 +39,7 @@ internal abstract record MachineControl
         5 => new Raise(reader.ReadName()),
         6 => new Skip(reader.ReadName(), reader.ReadInt64()),
         7 => new Adopt(reader.ReadName(), new NodeId(reader.ReadUInt32())),
+        8 => new AcceptEdit(reader.ReadName()),
         _ => throw Fields.Unreadable(),
     };
 
@@ -121,6 +122,12 @@ internal abstract record MachineControl
             Begin(writer, 7);
             writer.Write(Node.Value);
         }
+    }
+
+    /// <summary>A request from a cluster's only member to allow the commands that it has announced, without a new version. Needs feature level 0.8.</summary>
+    internal sealed record AcceptEdit(string Name) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer) => Begin(writer, 8);
     }
 }
 

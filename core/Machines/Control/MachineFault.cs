@@ -101,4 +101,25 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
+
+    /// <summary>Returns the message for a cluster of one member without continuous backup, where the usual cause is that a developer has edited the code.</summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="node">The only member.</param>
+    /// <param name="directory">The node's data directory.</param>
+    public string DescribeForDeveloper(string name, NodeId node, string directory)
+    {
+        if (Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) || Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal))
+            return Describe(name, node);
+        string delete = $"you can instead delete the data directory {directory}, and lose all of its data.";
+        return Kind switch
+        {
+            HaltKind.Differs =>
+                $"The state machine \"{name}\" has halted on node {node.Value}: its code has changed, or is not deterministic, so the commands up to entry "
+                + $"{Index} no longer give the same results. No data is lost. Undo the change, start the application, and stop it gracefully before you "
+                + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). During development, {delete}",
+            HaltKind.Restore or HaltKind.ChangedDefault or HaltKind.Command =>
+                $"{Describe(name, node)} If the code has changed during development, {delete}",
+            _ => Describe(name, node),
+        };
+    }
 }

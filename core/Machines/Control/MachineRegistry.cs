@@ -130,6 +130,11 @@ internal sealed class MachineRegistry
                 break;
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
+
+            // The request has no effect if a second member has joined since it was sent, because that member may not know the new words (U7).
+            case MachineControl.AcceptEdit when context.Level >= FeatureLevel.Sixth && record.IsUsed && _members is [var only]:
+                if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) record.TakeVersion(edited);
+                break;
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
                 refusal = RejectionOf(skip, record, context.Index);
                 if (refusal.Length > 0) break;

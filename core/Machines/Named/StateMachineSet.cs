@@ -76,6 +76,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <summary>The node that the set runs on, or no node if a tool is using the set.</summary>
     internal NodeId Node { get; set; }
 
+    /// <inheritdoc cref="Nodes.Machines.CodeEdits.Directory"/>
+    internal string? DevelopmentDirectory { get; private set; }
+
     internal MachineRegistry Registry { get; private set; } = new();
 
     /// <summary>The descriptions of this application's state machines, by name.</summary>
@@ -182,6 +185,18 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         Changes++;
     }
 
+    /// <summary>Sets <see cref="DevelopmentDirectory"/>, which changes the advice for a halt.</summary>
+    internal void SetDevelopmentDirectory(string? directory)
+    {
+        if (directory == DevelopmentDirectory) return;
+        DevelopmentDirectory = directory;
+        foreach (Replica replica in _replicas) replica.ReportOutage();
+    }
+
+    /// <summary>Returns a message that says why a replica of this node has halted, and what to do.</summary>
+    internal string Describe(string name, MachineFault fault) =>
+        DevelopmentDirectory is { } directory ? fault.DescribeForDeveloper(name, Node, directory) : fault.Describe(name, Node);
+
     /// <summary>Returns the replica that a command or a piece names, or null if there is none.</summary>
     internal Replica? Find(ReadOnlySpan<byte> bytes)
     {
@@ -199,7 +214,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     internal void DeliverEvents(Action<NodeEvent> observer)
     {
-        _events.ForEach(observer);
+        // A replica can halt while its snapshot is restored, before the node knows its members and therefore which advice applies.
+        foreach (NodeEvent happened in _events)
+            observer(happened is MachineHalted { Fault: { } fault } halted ? halted with { Reason = Describe(halted.Name, fault) } : happened);
         _events.Clear();
     }
 
@@ -229,7 +246,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
     {
         NeedsAttention = true;
-        if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report) Changes++;
+        if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report or MachineControl.AcceptEdit) Changes++;
         if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);
         if (control is not MachineControl.OfMachine ofMachine) return;
 

@@ -8,7 +8,13 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// <param name="Name">The name of the state machine.</param>
 /// <param name="Reason">What has happened, and what to do.</param>
 /// <param name="Failure">The exception that the state machine's code threw, or null if there was none.</param>
-internal sealed record MachineHalted(string Name, string Reason, Exception? Failure) : NodeEvent;
+/// <param name="Fault">The fault of this node's replica, or null if the replicas differ and no majority agrees.</param>
+internal sealed record MachineHalted(string Name, string Reason, Exception? Failure, MachineFault? Fault = null) : NodeEvent;
+
+/// <summary>Reports that the cluster has accepted additions to a state machine's code without a new version.</summary>
+/// <param name="Name">The name of the state machine.</param>
+/// <param name="Additions">The new commands, members and enum values, such as "command=Release" and "state.Limit".</param>
+internal sealed record MachineEditAccepted(string Name, IReadOnlyList<string> Additions) : NodeEvent;
 
 /// <summary>Reports that a halted state machine is serving requests again, as of an entry.</summary>
 internal sealed record MachineResumed(string Name, long Index) : NodeEvent;

@@ -144,7 +144,8 @@ internal sealed class Replica
         : null;
 
     /// <summary>Why the replica serves no reads, or null if it does.</summary>
-    public string? Outage => !IsRunning ? Fault?.Describe(Name, _set.Node) ?? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
+    public string? Outage => !IsRunning && Fault is not null ? _set.Describe(Name, Fault)
+        : !IsRunning ? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
         : $"The state machine \"{Name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. "
             + $"{MachineFault.DivergenceAdvice} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
@@ -414,7 +415,7 @@ internal sealed class Replica
         if (isCodeFault && !History.StepsAfter(fault.Index).Any(IsOperatorDecision)) CodeFault ??= fault;
         Stop();
         _recovery.TransientFailure = transientFailure;
-        if (isNews) _set.QueueEvent(new MachineHalted(Name, Outage!, failure));
+        if (isNews) _set.QueueEvent(new MachineHalted(Name, Outage!, failure, fault));
     }
 
     /// <summary>Takes the replica out of service, or abandons its catch-up or replay, without recording a fault.</summary>

@@ -32,6 +32,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
+    private readonly CodeEdits _edits = new(set, raft, options);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
     private Announcement _program = new(raft.Incarnation.Starts, set.LocalMachines);
     private Announcement? _announced;
@@ -234,8 +235,14 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>Called before the node applies its log at startup, so that durable state machines have reached their files when it begins to serve.</summary>
     public void OnStarting()
     {
+        set.SetDevelopmentDirectory(_edits.Directory);
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
     }
+
+    /// <summary>Called before a graceful stop. Returns true if the node should wait until <see cref="WantsSnapshot"/> is false.</summary>
+    /// <remarks>A replay that is incomplete or unchecked is not saved, because a rollback needs the log that the snapshot would replace.</remarks>
+    public bool RequestSnapshotBeforeStop() =>
+        IsActive && raft.IsLeader && _appliedTerm == raft.Term && IsVerified && !IsUnchecked && _edits.RequestSnapshot();
 
     /// <summary>Whether a state may be what fills a heap of this size.</summary>
     public bool MayHaveLargeState(long heapBytes)
@@ -273,6 +280,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             return Rejection.LeaderCatchingUp;
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
         if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
+
+        // The command is retried, because the log is about to record the code's new words.
+        if (refusal.Cause == RejectionCause.VersionNotDeclared && _edits.HasNewWords(replica))
+            refusal = new Rejection(CommandStatus.NoLeader, RejectionCause.MachinesUnannounced) { Machine = replica.Name };
 
         // A caller learns nothing about a service through a command that it cannot send.
         return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RejectionOfName(call) ?? refusal : refusal;
@@ -329,6 +340,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
         // A node that is replaying its log would respond to events that the cluster has long moved past.
         bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
+        set.SetDevelopmentDirectory(_edits.Directory);
+        if (maySpeak) _edits.Tick();
         if (maySpeak) Announce(now);
         RejectsGrowth = false;
         foreach (Replica replica in set.Replicas)
@@ -510,6 +523,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
         if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null)) return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
+        if (_edits.CommandFor(replica) is { } accept) return accept;
         if (replica.LatestCheckResult is { } answer && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, answer);
 

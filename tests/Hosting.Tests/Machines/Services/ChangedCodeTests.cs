@@ -15,7 +15,7 @@ public sealed class ChangedCodeTests
         await using EngineCluster cluster = await StartWithBalanceAsync();
 
         await RestartAsync(cluster, () => new Bank<Counted>(new(0), (state, amount) => new(state.Balance + amount - 1), state => state.Balance, version));
-        await cluster.UntilLoggedAsync("is not the one that a majority had");
+        await cluster.UntilLoggedAsync("no longer give the same results");
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => BalanceAsync(cluster));
 
         await RestartAsync(cluster, FirstRelease);
@@ -83,7 +83,9 @@ public sealed class ChangedCodeTests
     private static async Task<EngineCluster> StartWithBalanceAsync()
     {
         var cluster = new EngineCluster(1) { StateMachines = { ["bank"] = FirstRelease } };
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+
+        // Without a snapshot at the stop, the next release replays the log, as it does after a crash or in a larger cluster.
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Snapshot.Enable = false);
         await engine.Service("bank").SendAsync(new Deposit(100));
         await EngineCluster.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().ComparedIndex > 0);
         return cluster;

@@ -175,6 +175,7 @@ internal sealed class NodeBuilder
         var memory = new MemoryPlan(Options, Services.OwnsProcess);
         NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
         node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
+        if (archive is null) node = node with { DevelopmentDirectory = Path.GetFullPath(_context.DataDirectory) };
         if (_storage.Machines.Named.Any(static named => named.Durable is not null))
             node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };
         NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Incarnation.Stamp) with { OnApplying = Services.Progress!.OnApplying };

@@ -145,7 +145,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
         if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
-        if (_isStarted && !stop.HasFailed && storage.Machines.HasDurable) await WaitForCheckpointAsync().ConfigureAwait(false);
+        if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await WaitForCheckpointAsync().ConfigureAwait(false);
         await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
@@ -164,13 +164,15 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     /// <summary>
     /// Waits briefly for a checkpoint that a state machine has requested, because stopping the loop would abandon it. The next startup opens the directory of a
-    /// durable state machine only if a checkpoint references it.
+    /// durable state machine only if a checkpoint references it. A cluster of one member also saves its state now, so that its code can be edited.
     /// </summary>
     private async Task WaitForCheckpointAsync()
     {
         using var timeout = new CancellationTokenSource(PartPatience);
         try
         {
+            Task<bool> requested = Loop.CallAsync(static (node, _) => node.Machines!.RequestSnapshotBeforeStop());
+            if (!await requested.WaitAsync(timeout.Token).ConfigureAwait(false) && !storage.Machines.HasDurable) return;
             while (await Loop.CallAsync(static (node, _) => node.Machines!.WantsSnapshot).WaitAsync(timeout.Token).ConfigureAwait(false))
                 await Task.Delay(LoopCalls.Pause, timeout.Token).ConfigureAwait(false);
         }

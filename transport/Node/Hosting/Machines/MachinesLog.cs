@@ -15,6 +15,7 @@ internal static partial class MachinesLog
     {
         if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Failure is null ? halted.Reason : $"{halted.Reason} {IfCauseIsLocal}");
         else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
+        else if (happened is MachineEditAccepted edit) EditAccepted(logger, node, edit.Name, string.Join(", ", edit.Additions));
         else if (happened is MachineWarning warning) Warned(logger, node, warning.Text);
         else if (happened is MachineUnchecked replayed) Unchecked(logger, node, replayed.Name, replayed.Index);
         else if (happened is LoneHaltChanged { Halt: { Fault: not null } lone }) NotReady(logger, node, lone.Describe());
@@ -31,6 +32,10 @@ internal static partial class MachinesLog
 
     [LoggerMessage(303, LogLevel.Warning, "[Node {Node}] {Text}")]
     private static partial void Warned(ILogger logger, uint node, string text);
+
+    [LoggerMessage(304, LogLevel.Information, "Node {Node} has accepted additions to the state machine \"{Name}\" without a new version: {Additions}. "
+        + "Only a cluster of one member without continuous backup does this (docs/guides/releases.md)")]
+    private static partial void EditAccepted(ILogger logger, uint node, string name, string additions);
 
     [LoggerMessage(910, LogLevel.Warning, "Node {Node} has applied entries of the state machine \"{Name}\" unchecked: its state at entry {Index} cannot be "
         + "compared with the hash in the log, which was recorded by a release that stores the state differently. This is expected after a change to the "

@@ -1,0 +1,75 @@
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>
+/// Lets a developer edit a state machine's code between two runs without declaring a new version. Versions protect other members and an archive, which must
+/// apply the same commands with other code. A cluster of one member without continuous backup has neither. Use it only on the event loop.
+/// </summary>
+/// <param name="set">The node's state machines.</param>
+/// <param name="raft">The node's protocol state.</param>
+/// <param name="options">The node's options.</param>
+internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions options)
+{
+    /// <summary>What each replica's code has added, from the time when the node notices it until the log has recorded it.</summary>
+    private readonly Dictionary<Replica, string[]> _unrecorded = [];
+
+    /// <summary>The value of <see cref="StateMachineSet.Changes"/> for which <see cref="_unrecorded"/> is valid.</summary>
+    private int? _changes;
+
+    /// <summary>The data directory that a developer can delete to start again, or null if this cluster does not accept edits.</summary>
+    public string? Directory => raft.Membership.Members.Length == 1 ? options.DevelopmentDirectory : null;
+
+    /// <summary>Whether the code has commands or command members that the cluster is about to accept.</summary>
+    public bool HasNewWords(Replica replica) => MayAccept(replica) && NewWordsOf(replica).Any();
+
+    /// <summary>Returns the command that makes the cluster accept the code's new words, or null if none is needed now.</summary>
+    public MachineControl? CommandFor(Replica replica) =>
+        _unrecorded.ContainsKey(replica) && HasNewWords(replica) && set.Registry.CodeOf(raft.Id, replica.Name) is { } announced
+        && announced.Words.SequenceEqual(set.LocalMachines[replica.Name].Words) ? new MachineControl.AcceptEdit(replica.Name) : null;
+
+    /// <summary>Notices what the code has added, and reports it when the log has recorded it. Call it only after the node has replayed its log.</summary>
+    public void Tick()
+    {
+        if (Directory is null || _changes == set.Changes) return;
+        _changes = set.Changes;
+        foreach (Replica replica in set.Replicas)
+        {
+            if (!MayAccept(replica)) continue;
+            IEnumerable<string> members = replica.Code!.Defaults?.Declared.Keys.Except(replica.Record.Code.Defaults.Keys) ?? [];
+            string[] added = [.. NewWordsOf(replica).Union(members)];
+            if (added.Length > 0) _ = _unrecorded.TryAdd(replica, added);
+            else if (_unrecorded.Remove(replica, out string[]? accepted)) set.QueueEvent(new MachineEditAccepted(replica.Name, accepted));
+        }
+    }
+
+    /// <summary>
+    /// Requests a snapshot of the replicas that have applied commands since the last one, so that the next startup replays none with edited code. Call it only
+    /// if the node has replayed its log and verified the result, because a snapshot makes a wrong replay permanent.
+    /// </summary>
+    /// <returns>False if no snapshot is needed.</returns>
+    public bool RequestSnapshot()
+    {
+        if (Directory is null || !options.Snapshots.IsEnabled) return false;
+        bool isRequested = false;
+        foreach (Replica replica in set.Replicas)
+        {
+            // The files of a durable state machine contain its commands already.
+            if (!replica.IsRunning || replica.IsSavedByReference) continue;
+            if (replica.History.StepsAfter(raft.Snapshot.Last.Index).Any(static step => step.Kind is StepKind.Command or StepKind.Service))
+                replica.WantsSnapshot = isRequested = true;
+        }
+
+        return isRequested;
+    }
+
+    private bool MayAccept(Replica replica) => Directory is not null && set.Level >= FeatureLevel.Sixth
+        && replica is { IsRunning: true, Record.IsUsed: true, Code: { } code } && code.Version == replica.Record.Code.Version;
+
+    private static IEnumerable<string> NewWordsOf(Replica replica) =>
+        replica.Code?.Commands?.Words.Where(word => !replica.Record.Code.Knows(Vocabulary.HashOf(word))) ?? [];
+}
