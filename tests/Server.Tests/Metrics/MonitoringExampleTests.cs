@@ -106,7 +106,9 @@ public sealed class MonitoringExampleTests
     private static async Task PromtoolAsync(params string[] arguments)
     {
         using RealNode promtool = RealNode.Run(["promtool", .. arguments]);
-        Assert.True(await promtool.WaitForExitAsync() == 0, promtool.Said);
+
+        // Evaluating the rules takes about 15 seconds of CPU, which promtool has to share with the tests that run concurrently.
+        Assert.True(await promtool.WaitForExitAsync(TimeSpan.FromMinutes(5)) == 0, promtool.Said);
     }
 
     private sealed class EmptyDatabase : ReplicatedDatabase

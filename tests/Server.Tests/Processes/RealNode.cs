@@ -108,10 +108,11 @@ internal sealed class RealNode : IDisposable
     }
 
     /// <summary>Waits until the process exits, by itself or because of a signal, and returns the exit code.</summary>
-    public Task<int> WaitForExitAsync()
+    /// <param name="timeout">How long to wait, or null for <see cref="Waiting.Limit"/>.</param>
+    public Task<int> WaitForExitAsync(TimeSpan? timeout = null)
     {
         _isEndAwaited = true;
-        return ExitCodeAsync();
+        return ExitCodeAsync(timeout);
     }
 
     /// <summary>Sends a signal. STOP pauses the process with its connections open, and CONT resumes it.</summary>
@@ -160,9 +161,9 @@ internal sealed class RealNode : IDisposable
         _process.Dispose();
     }
 
-    private async Task<int> ExitCodeAsync()
+    private async Task<int> ExitCodeAsync(TimeSpan? timeout = null)
     {
-        await _process.WaitForExitAsync().WaitAsync(Waiting.Limit);
+        await _process.WaitForExitAsync().WaitAsync(timeout ?? Waiting.Limit);
         return _process.ExitCode;
     }
 
