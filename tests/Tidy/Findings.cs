@@ -13,7 +13,7 @@ internal readonly record struct Excepted(string Where, string Reason);
 
 internal static class Findings
 {
-    /// <summary>Fails on any finding that is not excepted, and on any exception that excuses nothing any more.</summary>
+    /// <summary>Fails on any finding that is not excepted, and on any exception that no longer applies.</summary>
     public static void MustBeExcepted(IEnumerable<Finding> findings, string rule, params ReadOnlySpan<Excepted> exceptions)
     {
         Finding[] all = [.. findings];

@@ -2,7 +2,7 @@ using DEngine.Tidy.Source;
 
 namespace DEngine.Tidy;
 
-/// <summary>The tree that is judged: the nearest directory above the test's assembly with a global.json.</summary>
+/// <summary>The source tree that Tidy checks: the nearest directory above the test's assembly with a global.json.</summary>
 internal static class Repository
 {
     private static readonly string[] NotOurs = ["bin", "obj", "dist", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts"];
@@ -12,6 +12,9 @@ internal static class Repository
     /// <summary>Every C# file of the tree, in ordinal order of path.</summary>
     public static IReadOnlyList<SourceFile> Sources { get; } =
         [.. Files("*.cs").Select(path => new SourceFile(path, Read(path)))];
+
+    /// <summary>The C# files except for the programs that were written against a release, which must stay as they are.</summary>
+    public static IEnumerable<SourceFile> EditableSources => Sources.Where(file => !file.Path.StartsWith("tests/golden/", StringComparison.Ordinal));
 
     public static bool Exists(string path) => File.Exists(Full(path)) || Directory.Exists(Full(path));
 

@@ -18,6 +18,33 @@ public sealed partial class SourceTests
     }
 
     [Fact]
+    public void No_line_is_longer_than_160_columns()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.EditableSources
+            from line in file.Content.Split('\n').Index()
+            where line.Item.Length > 160
+            select new Finding(file.Path, $"line {line.Index + 1} has {line.Item.Length} columns"),
+            "Wrap long lines.");
+    }
+
+    [Fact]
+    public void No_internal_type_shares_its_name_with_another_type()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            where !file.IsTest && !file.Path.StartsWith("examples/", StringComparison.Ordinal)
+            let code = file.Only(Part.Code)
+            from space in Namespace().Matches(code)
+            from type in TopLevelType().Matches(code)
+            let fullName = $"{space.Groups[1].Value}.{type.Groups["name"].Value}"
+            group (FullName: fullName, IsInternal: type.Groups["internal"].Success) by type.Groups["name"].Value into named
+            where named.Any(type => type.IsInternal) && named.DistinctBy(type => type.FullName).Count() > 1
+            select new Finding(named.Key, string.Join(", ", named.Select(type => type.FullName).Distinct())),
+            "A search for a type's name should find one type.");
+    }
+
+    [Fact]
     public void No_test_is_switched_off()
     {
         Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "A test that cannot run says so when it runs; it is not switched off.",
@@ -105,6 +132,12 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"^///   .*  ([A-Z][\w.]+(?:, [\w.]+)*)$", RegexOptions.Multiline)]
     private static partial Regex RuleRow();
+
+    [GeneratedRegex(@"^(?:public|(?<internal>internal)) (?:[a-z]+ )*?(?:class|struct|enum|interface|record) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
+    private static partial Regex TopLevelType();
+
+    [GeneratedRegex(@"^namespace ([\w.]+)", RegexOptions.Multiline)]
+    private static partial Regex Namespace();
 
     [GeneratedRegex(@"\[LoggerMessage\((\d+),")]
     private static partial Regex EventNumber();
