@@ -111,7 +111,7 @@ sealed class Changing<T>(T initial) : JsonStateMachine<T, bool, bool>(initial, v
         return other.State;
     }
 
-#pragma warning disable DENGINE009 // There is one replica, and each check gives it another change.
+#pragma warning disable DENGINE009 // There is one replica, and each check gives it a different change.
     protected override (T, bool) Apply(T state, bool command, ApplyContext context) => (_change(state), true);
 #pragma warning restore DENGINE009
 }

@@ -6,8 +6,8 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Oracle;
 
 /// <summary>
-/// Damage that is no longer visible in a data directory, because part of the directory is gone or because an interrupted startup began to set the corrupted
-/// data aside.
+/// Corruption or data loss that is no longer visible in a data directory, because part of the directory is gone or because an interrupted startup began
+/// to set the corrupted data aside.
 /// </summary>
 [Flags]
 internal enum PastDamage : byte
@@ -35,10 +35,10 @@ internal enum PastDamage : byte
 /// </summary>
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
-/// <param name="past">The damage since the last completed startup that is no longer visible in the directory.</param>
+/// <param name="past">The corruption or data loss since the last completed startup that is no longer visible in the directory.</param>
 internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage past)
 {
-    /// <summary>The damage to carry over to the next startup if this one does not complete.</summary>
+    /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
     public PastDamage Harm { get; } =
         past | (before.IsLogCorrupted ? PastDamage.Log : 0) | (before.IsSnapshotCorrupted ? PastDamage.Snapshot : 0) | (before.IsCopyCorrupted ? PastDamage.Copy : 0)
         | (before.EndsInDoubt ? PastDamage.Doubt : 0) | (before.IsReachLost ? PastDamage.Reach : 0) | (before.IsLifeHurt ? PastDamage.Life : 0);

@@ -14,8 +14,8 @@ namespace DEngine.Simulation.Oracle;
 /// </summary>
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
-/// <param name="harm">All the damage to the directory since the last completed startup.</param>
-/// <param name="past">The part of that damage that is no longer visible in the directory.</param>
+/// <param name="harm">All corruption and data loss in the directory since the last completed startup.</param>
+/// <param name="past">The corruption or data loss that is no longer visible in the directory.</param>
 internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastDamage harm, PastDamage past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)

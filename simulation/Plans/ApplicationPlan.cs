@@ -11,7 +11,7 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     public int DurableFrom { get; init; }
 
     /// <summary>
-    /// The chance, in percent, that a durable state machine's files are damaged before a startup, and the chance that one of the process's writes to them
+    /// The chance, in percent, that a durable state machine's files are corrupted before a startup, and the chance that one of the process's writes to them
     /// fails.
     /// </summary>
     public int FileFaultPercent { get; init; }

@@ -37,7 +37,7 @@ internal static class Phases
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 
-        // Lost data can excuse a lack of progress. It does not excuse an excessive cost, leftover data or unrepaired corruption.
+        // Lost data can justify a lack of progress. It does not justify an excessive cost, leftover data or unrepaired corruption.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
         if (world.Excuses.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
 

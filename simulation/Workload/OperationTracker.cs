@@ -30,7 +30,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private string Client => $"client {client}";
 
-    /// <summary>Answers a service's query immediately. Returns the rest of the operation, which for a query is just the increment that carried it.</summary>
+    /// <summary>Responds to a service's query immediately. Returns the rest of the operation, which for a query is the increment that carried it.</summary>
     public OperationStep AnswerQuery(OperationStep step)
     {
         if (!IsForService(step) || !world.Machine!.IsQuery(MachineDefinition.Unescape(step.Value))) return step;

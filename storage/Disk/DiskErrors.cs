@@ -13,7 +13,7 @@ internal static class DiskErrors
 
     private const int DeviceFaultUnix = 5; // EIO, the same number on Linux and macOS
     private const int SystemFilesUnix = 23; // ENFILE, the same number on Linux and macOS
-    private const int ProcessFilesUnix = 24; // EMFILE, likewise
+    private const int ProcessFilesUnix = 24; // EMFILE, the same number on Linux and macOS
 
     private const int WouldBlockLinux = 11; // EWOULDBLOCK
     private const int WouldBlockMacOs = 35;

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Disk;
 internal static partial class UnixSync
 {
     private const int Interrupted = 4; // EINTR, the same number on Linux and macOS
-    private const int AdviceDontNeed = 4; // POSIX_FADV_DONTNEED on every Linux that .NET runs on but s390x, where it is another piece of advice
+    private const int AdviceDontNeed = 4; // POSIX_FADV_DONTNEED on every Linux that .NET supports except s390x, where 4 is a different hint
     private const int FullSyncMacOs = 51; // F_FULLFSYNC
     private const int InvalidMacOs = 22; // EINVAL
     private const int NoSuchControlMacOs = 25; // ENOTTY

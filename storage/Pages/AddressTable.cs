@@ -17,7 +17,7 @@ internal sealed class AddressTable<TNote>
 
     public TNote? Find(long address) => Count == 0 ? null : _notes.GetValueOrDefault(address);
 
-#pragma warning disable RS0030 // Readers find damage too.
+#pragma warning disable RS0030 // Reader threads also detect corruption.
     /// <returns>False if the address already has an item, which is kept.</returns>
     public bool TryAdd(long address, TNote note)
     {

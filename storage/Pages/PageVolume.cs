@@ -188,7 +188,7 @@ internal sealed class PageVolume : IValueStore
 
     public void RetireAll() => _pages.RetireAll();
 
-#pragma warning disable RS0030 // The loop may replace a state that the snapshots' thread is saving.
+#pragma warning disable RS0030 // The event loop may replace a state that the snapshot thread is saving.
     /// <summary>Adds a user of the volume. Call it before a save, which ends with <see cref="Close"/>.</summary>
     public void Use() => Interlocked.Increment(ref _users);
 

@@ -165,7 +165,7 @@ internal static class BlockedApplication
         blocked.Task.Wait();
     }
 
-#pragma warning disable CA2012 // Blocking on a call is what is tested.
+#pragma warning disable CA2012 // The tests block on a call deliberately.
     private static T Wait<T>(ValueTask<T> call) => call.GetAwaiter().GetResult();
 #pragma warning restore CA2012
 

@@ -2,10 +2,13 @@ using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>Which room may know which (docs/internals/architecture.md): read from the compiled assemblies, so that no detour through a project file helps.</summary>
+/// <summary>
+/// Checks the dependencies between modules (docs/internals/architecture.md). They are read from the compiled assemblies, so that an indirect project
+/// reference cannot bypass the rules.
+/// </summary>
 public sealed class AssemblyReferenceTests
 {
-    /// <summary>Every assembly of the house and all of the house that it may refer to.</summary>
+    /// <summary>The DEngine assemblies that each DEngine assembly may reference.</summary>
     private static readonly Dictionary<string, string[]> MayReferTo = new()
     {
         ["DEngine.Protocol"] = [],
@@ -36,7 +39,7 @@ public sealed class AssemblyReferenceTests
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 
-    /// <summary>What an assembly may refer to outside of the house: prefixes of names.</summary>
+    /// <summary>The name prefixes of the external assemblies that each assembly may reference.</summary>
     private static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["DEngine.Protocol"] = ["System."],

@@ -1,19 +1,19 @@
 namespace DEngine.Tidy;
 
-/// <summary>Something that breaks a rule.</summary>
-/// <param name="Where">A file, a type, an assembly; what an exception names.</param>
-/// <param name="What">What is wrong there, with numbers.</param>
+/// <summary>A violation of a rule.</summary>
+/// <param name="Where">The file, type or assembly. An exemption matches a finding by this value.</param>
+/// <param name="What">A description of the violation, with any relevant numbers.</param>
 internal readonly record struct Finding(string Where, string What)
 {
     public override string ToString() => $"{Where}: {What}";
 }
 
-/// <summary>A place that may break a rule, and why that is better there than keeping it.</summary>
+/// <summary>A place that is exempt from a rule, and the reason.</summary>
 internal readonly record struct Excepted(string Where, string Reason);
 
 internal static class Findings
 {
-    /// <summary>Fails on any finding that is not excepted, and on any exception that no longer applies.</summary>
+    /// <summary>Fails on any finding that is not exempt, and on any exemption that no longer applies.</summary>
     public static void MustBeExcepted(IEnumerable<Finding> findings, string rule, params ReadOnlySpan<Excepted> exceptions)
     {
         Finding[] all = [.. findings];

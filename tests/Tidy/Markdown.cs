@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Tidy;
 
-/// <summary>A link from a page to a file of the tree.</summary>
-/// <param name="Path">The file, from the root of the tree.</param>
+/// <summary>A link from a page to a file in the repository.</summary>
+/// <param name="Path">The file's path, relative to the repository root.</param>
 /// <param name="Anchor">The part after <c>#</c>; empty if the link has none.</param>
 internal readonly record struct PageLink(string Path, string Anchor);
 
@@ -24,7 +24,7 @@ internal static partial class Markdown
             where char.IsLetterOrDigit(letter) || letter is ' ' or '-' or '_'
             select letter == ' ' ? '-' : char.ToLowerInvariant(letter));
 
-    /// <summary>Leaves out fenced code, where a shell's comment looks like a heading.</summary>
+    /// <summary>Returns the page without fenced code, in which a shell comment looks like a heading.</summary>
     private static string ProseOf(string page) => FencedCode().Replace(Repository.Read(page), "");
 
     private static string Resolve(string page, string target) =>

@@ -4,7 +4,7 @@ using DEngine.Tidy.Assemblies;
 namespace DEngine.Tidy;
 
 /// <summary>
-/// The public surface of each package is listed under docs/api, so that a change shows in review. The build holds released signatures against
+/// The public surface of each package is listed under docs/api, so that a change shows in review. The build checks released signatures against
 /// docs/api/released (Directory.Build.targets); the tests here cover what its analyzer does not see.
 /// </summary>
 public sealed class PublicApiTests
@@ -42,7 +42,7 @@ public sealed class PublicApiTests
         string path = $"docs/api/released/{assembly}/Shapes.txt";
         Assembly library = Assembly.Load(assembly);
 
-        // A type that has moved is still this library's to its users.
+        // To users, a forwarded type is still part of this library.
         Type[] types = [.. ApiText.TypesOf(library), .. library.GetForwardedTypes()];
         string[] demands = [.. types.SelectMany(TypeShape.Demands)];
         string[] now = [.. types.SelectMany(TypeShape.Offers).Union(demands).Order(StringComparer.Ordinal)];
@@ -59,7 +59,7 @@ public sealed class PublicApiTests
         if (isRecording) Repository.Write(path, string.Join('\n', now) + '\n');
     }
 
-    /// <summary>The analyzer would take a line "*REMOVED*..." there as leave to break a signature.</summary>
+    /// <summary>The analyzer would treat a "*REMOVED*..." line in this file as permission to break a signature.</summary>
     [Fact]
     public void No_released_signature_is_waived() => Assert.Empty(Repository.Read("docs/api/released/PublicAPI.Unshipped.txt"));
 }

@@ -3,12 +3,12 @@ using DEngine.Tidy.Assemblies;
 namespace DEngine.Tidy;
 
 /// <summary>
-/// No clock, thread, file, socket, Task or randomness of its own in what has to run the same in production and in the simulator. The analyzers say it
-/// when compiling; this says it of what was compiled.
+/// Code that must behave identically in production and in the simulator has no clock, thread, file, socket, Task or randomness of its own. The
+/// analyzers check this at compile time, and these tests check the compiled assemblies.
 /// </summary>
 public sealed class PurityTests
 {
-    /// <summary>Namespaces and types that bring time, concurrency, the outside world or chance. A trailing dot means everything below.</summary>
+    /// <summary>Namespaces and types that introduce time, concurrency, I/O or randomness. A trailing dot matches the entire namespace.</summary>
     private static readonly string[] Impure =
     [
         "System.DateTime", "System.DateTimeOffset", "System.TimeProvider", "System.TimeZoneInfo", "System.Diagnostics.",
@@ -18,7 +18,7 @@ public sealed class PurityTests
         "System.AppContext", "System.AppDomain", "System.GC",
     ];
 
-    /// <summary>What falls under those names and is pure all the same.</summary>
+    /// <summary>Namespaces and types that match the impure list but are pure.</summary>
     private static readonly string[] Pure =
     [
         "System.Diagnostics.CodeAnalysis.", "System.Diagnostics.Debugg", "System.Diagnostics.UnreachableException", "System.Diagnostics.StackTraceHiddenAttribute",
@@ -135,7 +135,7 @@ public sealed class PurityTests
             types.Concat(members), "The same inputs give the same outputs, in production and in the simulator.", exceptions);
     }
 
-    /// <summary>The compiler's iterators ask for the thread they were made on, to be reused on it; it decides nothing.</summary>
+    /// <summary>Compiler-generated iterators read the thread ID only so that they can be reused on the same thread. It affects no result.</summary>
     private static bool IsImpureOfEnvironment(string member) =>
         member.StartsWith("System.Environment.", StringComparison.Ordinal)
         && member is not ("System.Environment.get_CurrentManagedThreadId" or "System.Environment.get_NewLine");

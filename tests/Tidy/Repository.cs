@@ -9,7 +9,7 @@ internal static class Repository
 
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Every C# file of the tree, in ordinal order of path.</summary>
+    /// <summary>Every C# file in the repository, sorted by path in ordinal order.</summary>
     public static IReadOnlyList<SourceFile> Sources { get; } =
         [.. Files("*.cs").Select(path => new SourceFile(path, Read(path)))];
 
@@ -26,7 +26,7 @@ internal static class Repository
         File.WriteAllText(Full(path), text);
     }
 
-    /// <summary>Files by name, as paths from the root with forward slashes; what the build leaves behind is passed over.</summary>
+    /// <summary>Returns the matching files as paths relative to the root, with forward slashes. Build output is skipped.</summary>
     public static IEnumerable<string> Files(string pattern) =>
         Walk(Root)
             .SelectMany(directory => Directory.EnumerateFiles(directory, pattern))

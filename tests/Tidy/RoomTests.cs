@@ -4,8 +4,8 @@ using DEngine.Tidy.Source;
 namespace DEngine.Tidy;
 
 /// <summary>
-/// The rooms of docs/internals/architecture.md. Between projects, <see cref="AssemblyReferenceTests"/> holds the direction. The rooms of core share one
-/// assembly, so here the sources are read.
+/// Checks the modules of docs/internals/architecture.md. <see cref="AssemblyReferenceTests"/> checks the dependencies between projects. The modules of
+/// core share one assembly, so these tests read the source files.
 /// </summary>
 public sealed partial class RoomTests
 {
@@ -16,7 +16,7 @@ public sealed partial class RoomTests
         ["transport"] = ["Client", "Node", "Apis", "Integrations", "Server"],
     };
 
-    /// <summary>The other rooms whose types a room of core may name. A snapshot has a section of each kind of state, so Durability names them all.</summary>
+    /// <summary>The other modules that each module of core may use. A snapshot has a section for each kind of state, so Durability uses them all.</summary>
     private static readonly Dictionary<string, string[]> MayName = new()
     {
         ["Consensus"] = ["Durability"],
@@ -91,7 +91,7 @@ public sealed partial class RoomTests
 
         public IEnumerable<string> Words => Word().Matches(_code).Select(match => match.Value).Distinct();
 
-        /// <summary>Whether a word can mean the type of that name in a namespace, and not only a member that is called alike.</summary>
+        /// <summary>Whether an identifier in this file can refer to the type in the given namespace, and not only to a member with the same name.</summary>
         public bool Sees(string space, string type) => $"{Namespace}.".StartsWith($"{space}.", StringComparison.Ordinal)
             || _code.Contains($"using {space};", StringComparison.Ordinal) || _code.Contains($"{space.Split('.')[^1]}.{type}", StringComparison.Ordinal);
     }

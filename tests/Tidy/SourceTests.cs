@@ -3,7 +3,7 @@ using DEngine.Tidy.Source;
 
 namespace DEngine.Tidy;
 
-/// <summary>Rules about the sources that no analyzer has. An exception is listed by name, with its reason.</summary>
+/// <summary>Source code rules that no analyzer checks. Each exemption is listed by name, with its reason.</summary>
 public sealed partial class SourceTests
 {
     [Fact]

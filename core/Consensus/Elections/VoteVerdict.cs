@@ -8,7 +8,7 @@ internal enum VoteVerdict : byte
     /// <summary>The candidate's term is lower than this node's (figure 2, rule 1).</summary>
     StaleTerm,
 
-    /// <summary>This node may have lost entries that it acknowledged, so it cannot judge the candidate's log (Y1).</summary>
+    /// <summary>This node may have lost entries that it acknowledged, so it cannot evaluate the candidate's log (Y1).</summary>
     NotCounting,
 
     /// <summary>A leader was heard from recently (thesis §4.2.3, R3).</summary>

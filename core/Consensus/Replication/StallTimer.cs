@@ -41,8 +41,8 @@ internal sealed class StallTimer(TimeSpan electionTimeout)
     /// <param name="sample">The current values.</param>
     /// <param name="waitsForLeader">Whether the follower has confirmed every byte that the leader has read for it.</param>
     /// <param name="isStrict">
-    /// Normally the timer excuses what is not the follower's fault: a restart, or a wait for the leader. During a repair the follower gets no entries, so only
-    /// progress beyond all that it has reached before counts.
+    /// Normally the timer ignores delays that are not the follower's fault: a restart, or a wait for the leader. During a repair the follower gets no
+    /// entries, so only progress beyond the furthest point that it has reached counts.
     /// </param>
     public void Update(Sample sample, bool waitsForLeader, bool isStrict)
     {

@@ -15,7 +15,7 @@ internal sealed class TypeFacts
     private static readonly ConcurrentDictionary<Type, TypeFacts> Known = new();
     private static readonly string[] ComparerNames = ["KeyComparer", "ValueComparer", "Comparer"];
 
-#pragma warning disable RS0030 // The types of the clock are only looked at here, as values of the application.
+#pragma warning disable RS0030 // Date and time types are only inspected here, as application values. No clock is read.
     private static readonly Type[] AlwaysSaved =
     [
         typeof(bool), typeof(char), typeof(string), typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(int), typeof(uint),

@@ -157,7 +157,7 @@ internal sealed class OperationBacklog(
     private bool IsFull(int bytes) =>
         session.Count + _waitingCount >= options.OwnSession.OperationsMax || session.Bytes + _waitingBytes + bytes > options.OwnSession.OperationBytesMax;
 
-    /// <summary>Of the lanes that can start an operation, returns the one with the fewest in flight, so that busy ones share the session equally.</summary>
+    /// <summary>Returns the lane with the fewest operations in flight among those that can start one, so that busy lanes share the session equally.</summary>
     private Lane? NextLane()
     {
         Lane? next = null;

@@ -26,7 +26,7 @@ internal sealed class OpenViews
     public List<StoreView> ListRevocable() =>
         [.. _views.Select(static pair => pair.Value).Where(static view => (view.Options & ViewOptions.Revocable) != 0 && !view.IsReleased).OrderBy(static view => view.Number)];
 
-#pragma warning disable RS0030 // The fences of the remarks.
+#pragma warning disable RS0030 // These are the memory fences that the class remarks describe.
     /// <summary>Creates and registers a view. This is the first step of <see cref="PublishedRootCell{TSteps}.Open"/>.</summary>
     public StoreView Add(ViewOptions options)
     {

@@ -33,7 +33,7 @@ internal sealed class PublishedRootCell<TSteps>
 {
     private PublishedRoot _newest = PublishedRoot.Initial;
 
-#pragma warning disable RS0030 // The fences of "Hold" above.
+#pragma warning disable RS0030 // These are the memory fences that "Hold" in the class remarks describes.
     /// <summary>Makes a state visible to readers, and tells the trees which nodes they may modify from now on. Call it only on the writer's thread.</summary>
     internal void Publish(PublishedRoot root, KeyValueTree<TSteps> live, KeyValueTree<TSteps> deleted)
     {

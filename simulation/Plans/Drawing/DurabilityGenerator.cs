@@ -3,7 +3,7 @@ using DEngine.Simulation.Machines;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Selects in which runs the state machine keeps its state in its own files, and how often those files are damaged.</summary>
+/// <summary>Selects in which runs the state machine keeps its state in its own files, and how often those files are corrupted.</summary>
 internal static class DurabilityGenerator
 {
     /// <summary>The fraction of the eligible runs that get a durable state machine. That amounts to about a tenth of all runs.</summary>

@@ -43,7 +43,7 @@ internal sealed record DirectoryTruth
     /// <summary>Whether any synced data has been corrupted.</summary>
     public bool IsRotten { get; init; }
 
-    /// <summary>The damage since the last completed startup.</summary>
+    /// <summary>The corruption or data loss since the last completed startup.</summary>
     public PastDamage Harm { get; init; }
 
     /// <summary>Whether a startup has failed because of corruption, so that the directory is not started again.</summary>

@@ -13,7 +13,7 @@ namespace DEngine.Storage.Identity;
 /// </param>
 /// <param name="IsRepaired">Whether one of the two stored copies of the directory's unique ID was corrupted, so that both were rewritten.</param>
 /// <param name="ProtectedMs">
-/// The time, in milliseconds, for which the node refused to vote for other candidates after each message from a leader. This is the value from the node's
+/// The time, in milliseconds, for which the node withheld its vote from other candidates after each message from a leader. This is the value from the node's
 /// earlier runs, or 0 if it is unknown.
 /// </param>
 public readonly record struct DirectoryLife(

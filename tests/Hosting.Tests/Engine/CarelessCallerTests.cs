@@ -14,7 +14,7 @@ public sealed class CarelessCallerTests
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => caller < 2 ? Task.Factory.StartNew(() => Block(caller), default, TaskCreationOptions.LongRunning, TaskScheduler.Default) : AwaitAsync(caller)));
 
-#pragma warning disable CA2012, xUnit1031 // The mistakes under test.
+#pragma warning disable CA2012, xUnit1031 // The tests make these mistakes deliberately.
         void Block(int caller)
         {
             for (int i = 0; i < 200; i++)

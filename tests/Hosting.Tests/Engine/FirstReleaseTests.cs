@@ -1,7 +1,7 @@
 using DEngine.Configuration.Loading;
 using DEngine.Protocol.Messages;
 
-#pragma warning disable CS0618 // These tests are programs of 0.1.0-preview.
+#pragma warning disable CS0618 // These tests use the API of 0.1.0-preview.
 
 namespace DEngine.Hosting.Tests.Engine;
 

@@ -9,7 +9,7 @@ using static DEngine.Server.Tests.Tls.TlsCluster;
 
 namespace DEngine.Server.Tests.Tls;
 
-#pragma warning disable CA5398 // The versions are what is tested.
+#pragma warning disable CA5398 // These tests check specific TLS versions.
 public sealed class TlsVersionTests
 {
     [Theory]

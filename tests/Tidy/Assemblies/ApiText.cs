@@ -5,7 +5,7 @@ using System.Text;
 
 namespace DEngine.Tidy.Assemblies;
 
-/// <summary>The public surface of an assembly as text: a line for each type and member, sorted, in words close to C#.</summary>
+/// <summary>Formats an assembly's public API as sorted text, with one line for each type and member, in a syntax close to C#.</summary>
 internal static class ApiText
 {
     public const BindingFlags Declared =
@@ -24,7 +24,7 @@ internal static class ApiText
         return text.ToString();
     }
 
-    /// <summary>The public types, without those that the compiler makes for extension members.</summary>
+    /// <summary>The public types, without those that the compiler generates for extension members.</summary>
     public static Type[] TypesOf(Assembly assembly) => [.. assembly.GetExportedTypes().Where(type => !type.Name.StartsWith('<'))];
 
     private static string Header(Type type)

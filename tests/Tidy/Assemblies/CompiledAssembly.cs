@@ -3,7 +3,7 @@ using System.Reflection.PortableExecutable;
 
 namespace DEngine.Tidy.Assemblies;
 
-/// <summary>What a compiled assembly of the house refers to, read from its metadata: nothing of it is loaded or run.</summary>
+/// <summary>The references of a compiled DEngine assembly. They are read from its metadata, without loading or running it.</summary>
 internal sealed class CompiledAssembly
 {
     private CompiledAssembly(string name, MetadataReader metadata)

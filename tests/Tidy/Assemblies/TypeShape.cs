@@ -3,14 +3,17 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Tidy.Assemblies;
 
-/// <summary>What a program relies on in a public type, beyond the signatures that the build checks. Each line begins with the type's name and a colon.</summary>
+/// <summary>
+/// Describes the properties of a public type that programs rely on, beyond the signatures that the build checks. Each line begins with the type's name
+/// and a colon.
+/// </summary>
 internal static class TypeShape
 {
     public static string NameIn(string line) => line[..line.IndexOf(':', StringComparison.Ordinal)];
 
     public static bool IsDemand(string line) => line.Contains(": demands ", StringComparison.Ordinal) || line.Contains(": requires ", StringComparison.Ordinal);
 
-    /// <summary>A program breaks when one of these goes: the kind of type, what it converts to, and its constraints.</summary>
+    /// <summary>Returns the facts whose removal breaks a program: the kind of type, the types that it converts to, and its constraints.</summary>
     public static IEnumerable<string> Offers(Type type)
     {
         var facts = new List<string> { $"is {ApiText.KindOf(type)}{Constraints(type.GetGenericArguments())}" };
@@ -32,7 +35,7 @@ internal static class TypeShape
         return Lines(type, facts);
     }
 
-    /// <summary>A program breaks when one of these is new: members that it must implement or set, inherited ones included.</summary>
+    /// <summary>Returns the members that a program must implement or set, including inherited ones. Adding one breaks the program.</summary>
     public static IEnumerable<string> Demands(Type type)
     {
         const BindingFlags All = ApiText.Declared & ~BindingFlags.DeclaredOnly;

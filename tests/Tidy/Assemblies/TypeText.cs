@@ -1,6 +1,6 @@
 namespace DEngine.Tidy.Assemblies;
 
-/// <summary>Names of types as C# writes them.</summary>
+/// <summary>Formats type names in C# syntax.</summary>
 internal static class TypeText
 {
     private static readonly Dictionary<Type, string> Keywords = new()
@@ -23,10 +23,10 @@ internal static class TypeText
         [typeof(decimal)] = "decimal",
     };
 
-    /// <summary>With namespace, for headings.</summary>
+    /// <summary>Returns the name with its namespace, for headings.</summary>
     public static string FullName(Type type) => $"{type.Namespace}.{Name(type)}";
 
-    /// <summary>Without namespace; nested types with the type around them.</summary>
+    /// <summary>Returns the name without its namespace. A nested type's name includes its declaring type.</summary>
     public static string Name(Type type)
     {
         if (type.IsByRef) return $"ref {Name(type.GetElementType()!)}";

@@ -1,6 +1,6 @@
 namespace DEngine.Tidy.Source;
 
-/// <summary>What a character of a source file belongs to.</summary>
+/// <summary>The category of a character in a source file.</summary>
 internal enum Part : byte
 {
     Code = 0,
@@ -8,7 +8,7 @@ internal enum Part : byte
     Text = 2,
 }
 
-/// <summary>A C# file with every character sorted into code, comment or text (the inside of a string or character literal).</summary>
+/// <summary>A C# file with every character classified as code, comment or text (the inside of a string or character literal).</summary>
 internal sealed class SourceFile
 {
     private readonly Lazy<Part[]> _parts;
@@ -20,20 +20,20 @@ internal sealed class SourceFile
         _parts = new Lazy<Part[]>(() => SourceScanner.Sort(text));
     }
 
-    /// <summary>From the root, with forward slashes.</summary>
+    /// <summary>The path relative to the repository root, with forward slashes.</summary>
     public string Path { get; }
 
     public string Content { get; }
 
     public bool IsTest => Path.StartsWith("tests/", StringComparison.Ordinal);
 
-    /// <summary>The file with everything but the given part replaced by spaces; line ends stay.</summary>
+    /// <summary>The file with everything but the given part replaced by spaces; line breaks are kept.</summary>
     public string Only(Part part) => Keep(p => p == part);
 
-    /// <summary>The file with the given part replaced by spaces; line ends stay.</summary>
+    /// <summary>The file with the given part replaced by spaces; line breaks are kept.</summary>
     public string Without(Part part) => Keep(p => p != part);
 
-    /// <summary>Counts from 1.</summary>
+    /// <summary>Returns the one-based line number of a position.</summary>
     public int LineOf(int offset) => Content.AsSpan(0, offset).Count('\n') + 1;
 
     private string Keep(Func<Part, bool> isKept)

@@ -1,8 +1,8 @@
 namespace DEngine.Tidy.Source;
 
 /// <summary>
-/// Tells code, comments and literals apart: comments of both kinds, character literals, and strings plain, verbatim, interpolated and raw. Holes of
-/// interpolated strings count as text. Preprocessor lines count as code.
+/// Separates code, comments and literals. It recognizes both kinds of comment, character literals, and regular, verbatim, interpolated and raw strings.
+/// Interpolation holes count as text. Preprocessor lines count as code.
 /// </summary>
 internal ref struct SourceScanner
 {
@@ -103,7 +103,7 @@ internal ref struct SourceScanner
         return at + 1;
     }
 
-    /// <summary>Quotes inside a hole belong to a string of its own, so holes are followed to their end.</summary>
+    /// <summary>Quotes inside an interpolation hole belong to a nested string, so each hole is scanned to its end.</summary>
     private readonly int EndOfInterpolated(int at, bool verbatim)
     {
         int depth = 0;

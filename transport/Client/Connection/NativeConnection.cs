@@ -230,7 +230,7 @@ internal sealed class NativeConnection : IAsyncDisposable
                 break;
             }
         }
-#pragma warning disable CA1031 // Also what the receiver throws: it has to hear of the end, or its callers wait for ever.
+#pragma warning disable CA1031 // The receiver must be notified of the close even if it threw the exception, or its callers wait forever.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -26,7 +26,7 @@ public sealed class KeyLease : IAsyncDisposable
     private readonly TaskCompletionSource _revoked = new();
     private readonly Lazy<Task> _disposal;
 
-    /// <summary>The lineage that was last reported to the lease keeper.</summary>
+    /// <summary>The lineage that was last reported to the renewal scheduler.</summary>
     private HistoryId _history;
 
     private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
@@ -156,7 +156,7 @@ public sealed class KeyLease : IAsyncDisposable
         Step();
     }
 
-    /// <summary>Passes an input and the current time to the lease keeper, and performs the steps that it requests.</summary>
+    /// <summary>Passes an input and the current time to the renewal scheduler, and performs the steps that it requests.</summary>
     private void Step(Action<TimeSpan>? input = null)
     {
         HistoryId history = _channel?.History ?? default;

@@ -122,7 +122,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
         catch (LeaseNotFoundException)
         {
-            // The lease's keeper would notice this only at the next renewal.
+            // The lease would otherwise detect its loss only at the next renewal.
             await lease.DisposeAsync().ConfigureAwait(false);
             throw;
         }

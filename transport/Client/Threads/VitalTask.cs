@@ -13,7 +13,7 @@ internal static class VitalTask
         {
             await Task.Run(body).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // Whatever it was: it must not be lost.
+#pragma warning disable CA1031 // Every exception must be reported as fatal.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -54,7 +54,7 @@ internal static class TrialHandshake
         {
             authenticate(stream);
         }
-#pragma warning disable CA1031 // Each platform has its own exceptions for a certificate that it does not take, and none of them may end the process.
+#pragma warning disable CA1031 // Each platform has its own exceptions for a certificate that it rejects, and none of them may crash the process.
         catch (Exception error)
 #pragma warning restore CA1031
         {

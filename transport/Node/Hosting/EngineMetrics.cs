@@ -380,7 +380,7 @@ public sealed partial class EngineMetrics : IDisposable
         {
             _syncDurations.Record(duration.TotalSeconds);
         }
-#pragma warning disable CA1031 // Whatever it was, the measurement is lost, and nothing else.
+#pragma warning disable CA1031 // An exception loses only this measurement.
         catch (Exception)
 #pragma warning restore CA1031
         {

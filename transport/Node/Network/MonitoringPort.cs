@@ -65,7 +65,7 @@ public sealed class MonitoringPort : IAsyncDisposable
             if (count == head.Length && !PlainHttp.IsHeadComplete(head))
                 await PlainHttp.RespondAsync(socket, PlainHttp.LongHead, head, deadline.Token).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // Whatever it was: it must not be lost.
+#pragma warning disable CA1031 // Every exception except a lost connection must be reported as fatal.
         catch (Exception error)
 #pragma warning restore CA1031
         {

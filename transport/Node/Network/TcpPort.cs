@@ -235,7 +235,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         {
             _services.OnFatal(error);
         }
-#pragma warning disable CA1031 // Whatever it was: nothing of the node hangs on one connection, and it must not be lost.
+#pragma warning disable CA1031 // One connection's failure must be reported, and must not stop the node.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -6,7 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-#pragma warning disable RS0030 // The types of the clock are only looked at here, as values of the application.
+#pragma warning disable RS0030 // Date and time types are only inspected here, as application values. No clock is read.
 
 /// <summary>Builds the value that writing a value as JSON and reading it back would produce.</summary>
 /// <param name="value">A value of the type that this delegate was created for.</param>
@@ -54,7 +54,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
         return false;
     }
 
-#pragma warning disable SYSLIB0020 // An application may still set it.
+#pragma warning disable SYSLIB0020 // An application may still set the obsolete option.
     private static bool WritesAllAsItIs(JsonSerializerOptions options) => !options.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString) && options is
     {
         ReferenceHandler: null, IgnoreNullValues: false, DefaultIgnoreCondition: JsonIgnoreCondition.Never,

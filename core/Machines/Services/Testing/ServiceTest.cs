@@ -3,7 +3,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-#pragma warning disable RS0030 // The date is the test's own, and no clock is read.
+#pragma warning disable RS0030 // The test controls the date, and no clock is read.
 /// <summary>Creates unit tests for a <see cref="ReplicatedService{TState}"/>, which run without a cluster. See docs/guides/testing-services.md.</summary>
 /// <example>
 /// <code>

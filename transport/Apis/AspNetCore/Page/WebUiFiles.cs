@@ -9,7 +9,7 @@ internal static class WebUiFiles
     private const string Index = Folder + "index.html";
 
     /// <summary>
-    /// The content security policy. With Trusted Types, the browser refuses to turn any string into markup, even if one of our own scripts tries to.
+    /// The content security policy. With Trusted Types, the browser does not turn any string into markup, even if one of our own scripts tries to.
     /// </summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
         + "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";

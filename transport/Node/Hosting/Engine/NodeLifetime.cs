@@ -113,7 +113,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
             {
                 onLeaderChanged(change);
             }
-#pragma warning disable CA1031 // Whatever an application's handler throws is its own affair and must not end the node.
+#pragma warning disable CA1031 // An exception from an application's handler must not stop the node.
             catch (Exception error)
 #pragma warning restore CA1031
             {
@@ -214,7 +214,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         {
             await end().WaitAsync(patience).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // Whatever it was: the stop goes on.
+#pragma warning disable CA1031 // Shutdown continues after any exception.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -117,7 +117,7 @@ internal sealed partial class LogQueue
         {
             write();
         }
-#pragma warning disable CA1031 // Whatever it was, there is no place left to say it.
+#pragma warning disable CA1031 // A logger's own failure cannot be logged.
         catch (Exception)
 #pragma warning restore CA1031
         {

@@ -117,7 +117,7 @@ internal sealed class PendingQuery<T>(
             else if (status == ReadStatus.Ready) Read();
             else if (!WaitsForLeader(status)) Fail(ErrorOf(status), status);
         }
-#pragma warning disable CA1031 // Whatever reading has thrown belongs to this caller, and to no other.
+#pragma warning disable CA1031 // An exception from the read fails only this caller's request.
         catch (Exception error)
 #pragma warning restore CA1031
         {

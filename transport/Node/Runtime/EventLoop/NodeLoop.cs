@@ -257,7 +257,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
                 _stalls.OnPass(_body.PassDueAt, _body.PassBeganAt, endedAt);
             }
         }
-#pragma warning disable CA1031 // Whatever it was: the node stops, and callers are answered.
+#pragma warning disable CA1031 // After any exception, the node must stop and complete its callers' requests.
         catch (Exception error)
 #pragma warning restore CA1031
         {

@@ -69,7 +69,7 @@ internal sealed class Archiver : IArchivePort, IDisposable
                 if (job is ArchiveJob.Full full) WriteFull(full);
                 else Do(job);
             }
-#pragma warning disable CA1031 // No failure of the archive may end the node. The receiver picks out those that concern the node's own state.
+#pragma warning disable CA1031 // An archive failure must not stop the node. The callback identifies the failures that concern the node's own state.
             catch (Exception error)
 #pragma warning restore CA1031
             {

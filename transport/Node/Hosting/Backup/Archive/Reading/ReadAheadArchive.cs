@@ -92,7 +92,7 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
                 byte[] bytes = new byte[order[fetch.Place].Bytes];
                 fetch.Content.SetResult(new MemoryStream(bytes, 0, source.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false), writable: false));
             }
-#pragma warning disable CA1031 // The reader gets it.
+#pragma warning disable CA1031 // The exception is passed on to the reader.
             catch (Exception failure)
 #pragma warning restore CA1031
             {
