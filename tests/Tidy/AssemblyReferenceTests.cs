@@ -73,37 +73,37 @@ public sealed class AssemblyReferenceTests
 
     [Theory]
     [MemberData(nameof(Assemblies))]
-    public void References_go_one_way(string name)
+    public void An_assembly_references_only_its_allowed_DEngine_assemblies(string name)
     {
-        Assert.True(CompiledAssembly.Exists(name), $"{name}.dll is not beside the test: has the project been renamed?");
+        Assert.True(CompiledAssembly.Exists(name), $"{name}.dll is not in the test's directory. Has the project been renamed?");
         Findings.MustBeExcepted(
             from other in CompiledAssembly.Read(name).Assemblies
             where IsOurs(other) && !MayReferTo[name].Contains(other)
-            select new Finding(name, $"refers to {other}, allowed are: {string.Join(", ", MayReferTo[name])}"),
+            select new Finding(name, $"references {other}; allowed: {string.Join(", ", MayReferTo[name])}"),
             "protocol <- core <- storage <- storage/Faster, protocol <- client, core + client <- runtime <- network, storage/Testing <- simulation, "
             + "all of these but the simulation <- hosting <- AspNetCore <- Etcd <- server, hosting <- S3 <- server.");
     }
 
     [Theory]
     [MemberData(nameof(Assemblies))]
-    public void Packages_are_used_where_they_belong(string name)
+    public void An_assembly_references_only_its_allowed_external_assemblies(string name)
     {
         Findings.MustBeExcepted(
             from other in CompiledAssembly.Read(name).Assemblies
             where !IsOurs(other) && !MayUse[name].Any(prefix => other.StartsWith(prefix, StringComparison.Ordinal))
-            select new Finding(name, $"refers to {other}, allowed are: {string.Join(", ", MayUse[name])}"),
-            "A dependency is taken in one place, on purpose.");
+            select new Finding(name, $"references {other}; allowed: {string.Join(", ", MayUse[name])}"),
+            "Each external dependency must be allowed explicitly for the assembly that uses it.");
     }
 
     [Fact]
-    public void Every_assembly_of_the_house_is_on_the_list()
+    public void Every_DEngine_assembly_has_a_list_of_allowed_references()
     {
         Findings.MustBeExcepted(
             from path in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll")
             let name = Path.GetFileNameWithoutExtension(path)
             where IsOurs(name) && name != "DEngine.Tidy" && !MayReferTo.ContainsKey(name)
-            select new Finding(name, "is new: say in this test what it may refer to"),
-            "Every edge is allowed by name.");
+            select new Finding(name, "is new; list its allowed references in this test"),
+            "Every reference between assemblies must be allowed explicitly.");
     }
 
     private static bool IsOurs(string name) =>

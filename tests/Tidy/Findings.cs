@@ -21,7 +21,7 @@ internal static class Findings
         var wrong = all.Where(f => !excepted.Any(e => e.Where == f.Where)).Select(f => f.ToString()).ToList();
         wrong.AddRange(excepted
             .Where(e => !all.Any(f => f.Where == e.Where))
-            .Select(e => $"{e.Where}: is excepted ({e.Reason}) and needs it no more: take it off the list"));
+            .Select(e => $"{e.Where}: no longer needs its exemption ({e.Reason}); remove it from the list"));
         Assert.True(wrong.Count == 0, $"{rule}\n{string.Join('\n', wrong)}");
     }
 }

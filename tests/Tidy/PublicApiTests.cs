@@ -21,7 +21,7 @@ public sealed class PublicApiTests
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    public void The_public_surface_is_as_written_down(string assembly)
+    public void The_public_API_matches_its_listing(string assembly)
     {
         string path = $"docs/api/{assembly}.txt";
         string now = ApiText.Of(Assembly.Load(assembly));
@@ -32,12 +32,12 @@ public sealed class PublicApiTests
         var changes = before.Except(after).Select(line => $"- {line.Trim()}").Concat(after.Except(before).Select(line => $"+ {line.Trim()}")).ToList();
         Assert.True(
             written == now,
-            $"{path} differs from what was compiled. If the change is meant: make api, and commit the file.\n{string.Join('\n', changes)}");
+            $"{path} differs from what was compiled. If the change is intended, run 'make api' and commit the file.\n{string.Join('\n', changes)}");
     }
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    public void A_released_type_keeps_its_shape_and_demands_nothing_new(string assembly)
+    public void A_released_type_keeps_its_shape_and_adds_no_required_members(string assembly)
     {
         string path = $"docs/api/released/{assembly}/Shapes.txt";
         Assembly library = Assembly.Load(assembly);

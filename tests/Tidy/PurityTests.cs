@@ -31,7 +31,7 @@ public sealed class PurityTests
     private static readonly string[] ImpureMembers =
         ["System.String.GetHashCode", "System.Object.GetHashCode", "System.Guid.NewGuid", "System.Guid.CreateVersion7"];
 
-    private const string OfSuites = "the suites, which run cases side by side; not the simulated disk";
+    private const string OfSuites = "the suites, which run cases in parallel; not the simulated disk";
 
     private const string OfJson = "values in an application's JSON state; no clock is read";
 
@@ -39,18 +39,18 @@ public sealed class PurityTests
 
     private const string OfPasswords = "PasswordHash: a function of the password and of a salt that it is given";
 
-    private const string OfPages = "callers' threads read pages and fill the cache, while the snapshots' thread moves and deletes them";
+    private const string OfPages = "callers' threads read pages and fill the cache, while the snapshot thread moves and deletes them";
 
     private const string OfMerges = "the archive's merged files: a function from bytes to bytes";
 
     private const string OfTestFolder = "TestFolder: the directories that the suite gives to a durable state machine";
 
-    private const string OfRealDisk = "RealDisk alone, which SourceTests holds to its files";
+    private const string OfRealDisk = "only RealDisk; SourceTests lists the source files that may do this";
 
     [Fact]
     public void Protocol_is_pure() => MustBePure(
         "DEngine.Protocol",
-        new Excepted("System.GC", "memory without zeroing it first: no collection is forced and nothing is asked"),
+        new Excepted("System.GC", "allocates uninitialized memory; it neither forces a collection nor queries the GC"),
         new Excepted("System.DateTimeOffset", "the date of an entry, which comes from the log"),
         new Excepted("System.Security.Cryptography.CryptographicOperations", OfPasswords),
         new Excepted("System.Security.Cryptography.HashAlgorithmName", OfPasswords),
@@ -59,18 +59,18 @@ public sealed class PurityTests
     [Fact]
     public void Core_is_pure() => MustBePure(
         "DEngine.Core",
-        new Excepted("System.Threading.Volatile", "PublishedRoot hands a state from the one writer to the readers; its file gives the argument"),
-        new Excepted("System.Threading.Interlocked", "PublishedRoot again: the fences by which a reader holds a state"),
+        new Excepted("System.Threading.Volatile", "PublishedRoot passes a state from the single writer to the readers; see PublishedRootCell"),
+        new Excepted("System.Threading.Interlocked", "PublishedRoot: the memory fences that let a reader hold a state"),
         new Excepted("System.DateTime", OfJson),
         new Excepted("System.DateTimeOffset", $"{OfJson}; and the date of an entry, which comes from the log"),
-        new Excepted("System.TimeZoneInfo", "JsonFormat: states that may hold a local time are compared only between nodes of one zone"),
+        new Excepted("System.TimeZoneInfo", "JsonFormat: states that may hold a local time are compared only between nodes in the same time zone"),
         new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", OfJsonThreads),
         new Excepted("System.Collections.Concurrent.ConcurrentQueue`1", OfJsonThreads));
 
     [Fact]
-    public void Storage_is_pure_but_for_the_real_disk() => MustBePure(
+    public void Storage_is_pure_except_for_the_real_disk() => MustBePure(
         "DEngine.Storage",
-        new Excepted("System.DateTimeOffset", "RawNodeOptions: the host hands in its wall clock; and the dates in an archive, which come from the log"),
+        new Excepted("System.DateTimeOffset", "RawNodeOptions: the host supplies its wall clock; and the dates in an archive, which come from the log"),
         new Excepted("System.IO.Compression.BrotliDecoder", OfMerges),
         new Excepted("System.IO.Compression.BrotliEncoder", OfMerges),
         new Excepted("System.IO.Directory", OfRealDisk),
@@ -81,7 +81,7 @@ public sealed class PurityTests
         new Excepted("System.IO.FileAccess", OfRealDisk),
         new Excepted("System.IO.FileInfo", OfRealDisk),
         new Excepted("System.IO.FileSystemInfo", OfRealDisk),
-        new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", "OpenFiles: the threads of log and snapshots share one RealDisk; and pages"),
+        new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", "OpenFiles: the log and snapshot threads share one RealDisk; also pages"),
         new Excepted("System.Collections.Concurrent.ConcurrentQueue`1", OfPages),
         new Excepted("System.Threading.Interlocked", OfPages),
         new Excepted("System.Threading.Volatile", OfPages),
@@ -91,7 +91,7 @@ public sealed class PurityTests
         new Excepted("System.IO.Path", OfRealDisk),
         new Excepted("System.IO.RandomAccess", OfRealDisk),
         new Excepted("System.IO.UnixFileMode", OfRealDisk),
-        new Excepted("System.Environment", "DirectoryLock: the process and the machine that have a directory"),
+        new Excepted("System.Environment", "DirectoryLock: the process and the machine that hold a directory's lock"),
         new Excepted("System.Runtime.InteropServices.Marshal", "UnixSync: the error of a call into the C library"),
         new Excepted("Microsoft.Win32.SafeHandles.SafeFileHandle", OfRealDisk));
 
@@ -99,7 +99,7 @@ public sealed class PurityTests
     public void Simulation_is_pure() => MustBePure("DEngine.Simulation", new Excepted("System.DateTimeOffset", "a time in an archive, which comes from the log"));
 
     [Fact]
-    public void Testing_is_pure_but_for_its_suites() => MustBePure(
+    public void Testing_is_pure_except_for_its_suites() => MustBePure(
         "DEngine.Testing",
         new Excepted("System.GC", OfSuites),
         new Excepted("System.IO.Directory", OfTestFolder),
@@ -132,7 +132,7 @@ public sealed class PurityTests
             where ImpureMembers.Contains(member)
             select new Finding(member, $"is called by {assembly}");
         Findings.MustBeExcepted(
-            types.Concat(members), "The same inputs give the same outputs, in production and in the simulator.", exceptions);
+            types.Concat(members), "The same inputs must give the same outputs, in production and in the simulator.", exceptions);
     }
 
     /// <summary>Compiler-generated iterators read the thread ID only so that they can be reused on the same thread. It affects no result.</summary>

@@ -12,17 +12,17 @@ public sealed partial class SolutionTests
             from project in Repository.Files("*.csproj")
             where !solution.Contains($"\"{project}\"", StringComparison.Ordinal)
             select new Finding(project, "is not in DEngine.sln; dotnet sln add"),
-            "One build builds everything.");
+            "Building the solution must build every project.");
     }
 
     [Fact]
-    public void Every_package_version_is_one_number()
+    public void No_package_version_is_a_range_or_a_wildcard()
     {
         Findings.MustBeExcepted(
             from line in Repository.Read("Directory.Packages.props").Split('\n')
             where line.Contains("<PackageVersion", StringComparison.Ordinal) && !OneNumber().IsMatch(line)
             select new Finding("Directory.Packages.props", line.Trim()),
-            "The same tree gives the same build next year; and no application is shut out of a later version, as by a range.");
+            "A wildcard makes the build irreproducible, and a range can prevent an application from using a later version.");
     }
 
     [Fact]

@@ -7,14 +7,14 @@ namespace DEngine.Tidy;
 public sealed partial class SourceTests
 {
     [Fact]
-    public void Each_number_of_a_log_event_means_one_event()
+    public void Log_event_IDs_are_unique_within_a_file()
     {
         Findings.MustBeExcepted(
             from file in Repository.Sources
             from numbered in EventNumber().Matches(file.Content).GroupBy(match => match.Groups[1].Value)
             where numbered.Count() > 1
-            select new Finding(file.Path, $"event {numbered.Key} is {numbered.Count()} events"),
-            "Whoever filters by the number gets what he means.");
+            select new Finding(file.Path, $"event ID {numbered.Key} is used {numbered.Count()} times"),
+            "A filter on an event ID must match only one event.");
     }
 
     [Fact]
@@ -45,20 +45,20 @@ public sealed partial class SourceTests
     }
 
     [Fact]
-    public void No_test_is_switched_off()
+    public void No_test_is_disabled()
     {
-        Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "A test that cannot run says so when it runs; it is not switched off.",
-            new Excepted("core/Machines/Control/MachineStep.cs", "the number of a kind of step"));
+        Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "Do not disable a test. If it cannot run, it must report that at run time.",
+            new Excepted("core/Machines/Control/MachineStep.cs", "the numeric value of a step kind"));
     }
 
     [Fact]
-    public void No_path_of_one_machine_is_in_the_tree()
+    public void The_repository_contains_no_machine_specific_paths()
     {
         Findings.MustBeExcepted(
             from path in new[] { "*.cs", "*.md", "*.toml", "*.sh", "*.csproj", "*.props", "*.json", "Makefile", "run" }.SelectMany(Repository.Files)
             from match in MachinePath().Matches(Repository.Read(path))
             select new Finding(path, match.Value),
-            "The tree works wherever it is cloned.",
+            "The repository must work wherever it is cloned.",
             new Excepted("examples/deployment/README.md", "where the templates install the server"),
             new Excepted("docs/operating/runbook.md", "where the templates install the server"));
     }
@@ -72,18 +72,18 @@ public sealed partial class SourceTests
             from match in RealFiles().Matches(file.Only(Part.Code))
             group match by file.Path into found
             select new Finding(found.Key, found.First().Value),
-            "Below the log there is IDisk, so that the simulator can stand in.",
-            new Excepted("storage/Disk/RealDisk.cs", "the disk of production"),
-            new Excepted("storage/Testing/TestFolder.cs", "the directories of an application's durable state machine, which knows no IDisk"),
-            new Excepted("storage/Disk/RealDiskFile.cs", "a file of it"),
-            new Excepted("storage/Disk/ReadOnlyDisk.cs", "the same, only looked at"),
-            new Excepted("storage/Disk/DirectoryLock.cs", "the lock of its directory"),
-            new Excepted("storage/Disk/PrivateFiles.cs", "who may look into what it makes"),
-            new Excepted("storage/Disk/FileOwner.cs", "the owner of a file, which .NET neither tells nor sets"),
-            new Excepted("storage/Disk/HardLink.cs", "a second name of a file, which .NET does not make"),
-            new Excepted("storage/Disk/UnixLock.cs", "the system's lock, which .NET does not always ask for"),
+            "Storage must access files through IDisk, so that the simulator can replace the disk.",
+            new Excepted("storage/Disk/RealDisk.cs", "the production disk"),
+            new Excepted("storage/Testing/TestFolder.cs", "the directories of an application's durable state machine, which does not use IDisk"),
+            new Excepted("storage/Disk/RealDiskFile.cs", "a file of RealDisk"),
+            new Excepted("storage/Disk/ReadOnlyDisk.cs", "read-only access to a real directory"),
+            new Excepted("storage/Disk/DirectoryLock.cs", "the data directory's lock"),
+            new Excepted("storage/Disk/PrivateFiles.cs", "the permissions of new files and directories"),
+            new Excepted("storage/Disk/FileOwner.cs", "the owner of a file, which .NET can neither read nor set"),
+            new Excepted("storage/Disk/HardLink.cs", "hard links, which .NET cannot create"),
+            new Excepted("storage/Disk/UnixLock.cs", "the operating system's file lock, which .NET does not always take"),
             new Excepted("storage/Disk/DurableFile.cs", "the sync of a file"),
-            new Excepted("storage/Disk/WindowsVolume.cs", "the free space of a directory, which .NET knows only by drive letters"),
+            new Excepted("storage/Disk/WindowsVolume.cs", "the free space of a directory, which .NET reports only by drive letter"),
             new Excepted("storage/Disk/LinuxVolume.cs", "the free space of a volume, which .NET miscounts on some file systems"),
             new Excepted("storage/Disk/UnixSync.cs", "the sync of a directory, which .NET does not offer"));
     }
@@ -104,14 +104,14 @@ public sealed partial class SourceTests
     [Theory]
     [InlineData("Node", "PeerHandler Pump Snapshots")]
     [InlineData("RaftNode", "Abandoned Election Filling Following Forming Identity Leading Membership Persistence Recovery Snapshots Timers Witness")]
-    public void The_two_classes_at_the_heart_get_no_new_partial_file(string type, string parts)
+    public void Node_and_RaftNode_get_no_new_partial_files(string type, string parts)
     {
         string[] known = [$"{type}.cs", .. parts.Split(' ').Select(part => $"{type}.{part}.cs")];
         Findings.MustBeExcepted(
             from file in Repository.Sources
             where Regex.IsMatch(file.Only(Part.Code), $@"\bpartial class {type}\b") && !known.Contains(Path.GetFileName(file.Path))
             select new Finding(file.Path, $"is a new part of {type}"),
-            "A new concern is a type with its own fields.");
+            "Put a new responsibility in a separate type with its own fields.");
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed partial class SupportedApiTests
         Findings.MustBeExcepted(
             from type in Types
             where !IsHidden(type) && !Listed.Any(entry => Names(entry, type))
-            select new Finding(TypeText.FullName(type), "is neither"),
+            select new Finding(TypeText.FullName(type), "is neither listed nor hidden"),
             $"Make a type internal, name it in {Page}, or give it [EditorBrowsable(EditorBrowsableState.Never)].");
     }
 
@@ -37,7 +37,7 @@ public sealed partial class SupportedApiTests
             from entry in Listed
             where !Types.Any(type => Names(entry, type) && !IsHidden(type))
             select new Finding($"{entry.Namespace}.{entry.Name}", "is hidden or does not exist"),
-            $"An application can find what {Page} names.");
+            $"Every type that {Page} lists must be visible to applications.");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed partial class SupportedApiTests
             from exposed in ExposedBy(type).SelectMany(WithParts).Distinct()
             where Types.Contains(exposed) && IsHidden(exposed)
             select new Finding(TypeText.FullName(type), $"exposes {TypeText.FullName(exposed)}"),
-            "An application can name the types of the members that it uses.");
+            "An application must be able to see the types of the members that it uses.");
     }
 
     private static bool Names((string Namespace, string Name) entry, Type type) =>

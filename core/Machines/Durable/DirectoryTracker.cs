@@ -10,7 +10,7 @@ namespace DEngine.Core.StateMachine.Durable;
 /// Tracks what uses each directory of a durable state machine, and schedules the deletion of unused ones. Use it only on the event loop, unless a member says
 /// otherwise.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The keeper disposes of a job when it comes back, and a checkpoint disposes of its capture.")]
+[SuppressMessage("Design", "CA1001", Justification = "MachineManager disposes of a finished job, and a checkpoint disposes of its capture.")]
 internal sealed class DirectoryTracker(IStateDirectories directories)
 {
     private readonly List<TrackedCapture> _captures = [];

@@ -21,8 +21,8 @@ internal static class CollectionConverters
     /// </summary>
     /// <param name="collection">The collection's contract under the application's options.</param>
     /// <param name="isNative">Whether to behave as under Native AOT, which has no code for a type argument that is a struct.</param>
-    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters ask nothing of their type arguments.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Missing code is caught.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters need no members of their type arguments.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The exception for missing native code is caught.")]
     public static JsonConverter? For(JsonTypeInfo collection, bool isNative)
     {
         if (collection.Kind == JsonTypeInfoKind.None || DefinitionFor(collection.Type) is not { } definition) return null;

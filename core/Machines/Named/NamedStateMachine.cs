@@ -233,7 +233,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal bool IsLasting(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
 
     /// <summary>Returns whether the state machine can apply a command. If the application's check throws, the command is rejected.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
     internal bool CanApply(ReadOnlySpan<byte> command, out int version)
     {
         version = 0;
@@ -272,7 +272,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     };
 
     /// <summary>Returns whether the application declares that a command does not grow the state.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
     internal bool Shrinks(ClassifiedCommand command)
     {
         try
@@ -384,7 +384,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     /// <returns>The exception that the application's code threw, or null if the state has been restored.</returns>
-    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
     internal Exception? TryRestore(IStateRestore? restore, long appliedIndex)
     {
         try

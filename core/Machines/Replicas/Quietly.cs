@@ -5,7 +5,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 internal static class Quietly
 {
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
     public static void Dispose(IDisposable? disposable)
     {
         try

@@ -16,7 +16,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// the application's code is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
 /// </para>
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "MachineKeeper disposes of a job when it has finished.")]
+[SuppressMessage("Design", "CA1001", Justification = "MachineManager disposes of a job when it has finished.")]
 internal sealed class Replica
 {
     private readonly StateMachineSet _set;

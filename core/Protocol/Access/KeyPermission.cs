@@ -23,7 +23,7 @@ public enum KeyAccess
 /// <summary>A role's permission on a key or a range of keys.</summary>
 /// <param name="Keys">The key or range that the permission covers.</param>
 /// <param name="Access">The operations that the permission allows.</param>
-[SuppressMessage("Naming", "CA1711", Justification = "It is the field's word.")]
+[SuppressMessage("Naming", "CA1711", Justification = "Permission is the standard term in access control.")]
 public sealed record KeyPermission(KeyRange Keys, KeyAccess Access);
 
 /// <summary>A role and its permissions. The <c>root</c> role has full access, regardless of the permissions that it lists.</summary>

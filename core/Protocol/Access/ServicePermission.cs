@@ -39,7 +39,7 @@ public enum ServiceAccess
 /// <param name="Service">The name under which the service is registered on the nodes. It is case-sensitive.</param>
 /// <param name="Access">The operations that the permission allows.</param>
 /// <param name="Message">The case-insensitive name of one command, query or event, or an empty string for all of them.</param>
-[SuppressMessage("Naming", "CA1711", Justification = "It is the field's word.")]
+[SuppressMessage("Naming", "CA1711", Justification = "Permission is the standard term in access control.")]
 public sealed record ServicePermission(string Service, ServiceAccess Access, string Message = "")
 {
     /// <summary>

@@ -15,12 +15,12 @@ public interface IQuery<TResult>;
 /// <summary>
 /// Marks a message as an event, which records something that happened in a state machine. The cluster stores it for readers and event handlers.
 /// </summary>
-[SuppressMessage("Design", "CA1040", Justification = "It tells a stored event from the bytes that only local watchers get.")]
+[SuppressMessage("Design", "CA1040", Justification = "It distinguishes a stored event from the bytes that only local watchers get.")]
 public interface IEvent;
 
 /// <summary>Marks a message as the request of an external call, which a service makes to another system. See docs/guides/calls.md.</summary>
 /// <typeparam name="TAnswer">The type of the external system's response.</typeparam>
-[SuppressMessage("Design", "CA1040", Justification = "It ties a request to the type of its answer.")]
+[SuppressMessage("Design", "CA1040", Justification = "It ties a request to the type of its response.")]
 public interface ICall<TAnswer>;
 
 /// <summary>

@@ -9,7 +9,7 @@ namespace DEngine.Protocol.Services;
 /// <summary>The JSON serializer settings that a state machine and its callers share.</summary>
 internal static class ServiceJson
 {
-    public const string CheckedAtStart = "A trimmed or native application passes the options of a generated context. What is trimmed away fails the read-back.";
+    public const string CheckedAtStart = "A trimmed or Native AOT application passes a generated context's options. Trimmed members fail the round-trip check.";
 
     /// <summary>The maximum nesting depth of objects and arrays in a state or a message.</summary>
     public const int DepthMax = 256;

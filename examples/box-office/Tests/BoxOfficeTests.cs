@@ -7,7 +7,7 @@ namespace Tickets.Tests;
 public sealed class BoxOfficeTests
 {
     [Fact]
-    public void Each_seat_is_sold_and_paid_once_and_each_hold_lasts_its_time_whatever_fails()
+    public void No_seat_is_sold_twice_no_card_is_charged_twice_and_no_hold_expires_early_despite_faults()
     {
         var simulation = MachineSimulation.OfService(() => new BoxOffice(), NextCommand, () => new Model().Check)
             .Answer<Charge, Receipt>((dice, charge) => dice.Next(4) == 0 ? throw new CallFailedException("No funds.") : new Receipt($"for {charge.Card}"));

@@ -24,7 +24,7 @@ public sealed class PaymentTests
     }
 
     [Fact]
-    public void A_seat_is_sold_when_the_bank_answers_even_after_the_deadline_and_a_repeat_pays_nothing()
+    public void A_seat_is_sold_when_the_bank_responds_even_after_the_deadline_and_a_retry_is_not_charged()
     {
         Assert.True(_office.Send(_confirm));
         Assert.True(_office.Send(_confirm));
@@ -49,7 +49,7 @@ public sealed class PaymentTests
     }
 
     [Fact]
-    public void A_payment_in_doubt_keeps_the_seat_and_can_only_be_repeated_with_its_key()
+    public void A_payment_in_doubt_keeps_the_seat_and_can_only_be_retried_with_the_same_key()
     {
         _office.Send(_confirm);
         TestCall payment = _office.Calls[0];

@@ -10,7 +10,7 @@ public sealed class ReplayTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task Todays_code_does_with_the_archived_commands_what_the_release_before_does()
+    public async Task The_current_code_and_the_previous_release_give_the_same_results_for_archived_commands()
     {
         // In your application, open your cluster's backup archive, and set UpdatedFrom to create the service class from your previous release.
         using var archive = new BackupArchive(_directory.FullName);

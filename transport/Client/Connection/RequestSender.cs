@@ -13,7 +13,7 @@ namespace DEngine.Connection;
 /// <param name="wire">The socket's stream, which is interrupted when a write fails.</param>
 /// <param name="frames">The socket's stream, or the TLS stream over it.</param>
 /// <param name="frameBytesMax">The maximum size of a complete frame.</param>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore never makes a handle.")]
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
 internal sealed class RequestSender(DirectStream wire, Stream frames, int frameBytesMax) : IThreadPoolWorkItem
 {
     private const int PieceBytes = 256 << 10;

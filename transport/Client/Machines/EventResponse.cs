@@ -20,7 +20,7 @@ internal readonly record struct EventResponse(EventPage? Page, ExceptionDispatch
 
     /// <summary>Requests the events after a position. The position is a reader's only state, so it can retry on any node.</summary>
     /// <remarks>It throws only after the token has been canceled.</remarks>
-    [SuppressMessage("Design", "CA1031", Justification = "The readers throw it.")]
+    [SuppressMessage("Design", "CA1031", Justification = "The exception is passed to the readers, which rethrow it.")]
     public static async Task<EventResponse> AskAsync(IServiceChannel channel, EventPosition after, TimeSpan wait, CancellationToken cancellationToken)
     {
         try

@@ -8,7 +8,7 @@ using DEngine.Tls;
 namespace DEngine;
 
 /// <summary>An immutable snapshot of the values under a prefix at one revision. Its keys do not include the prefix, and are in ordinal order.</summary>
-[SuppressMessage("Naming", "CA1710", Justification = "It is named for what it is a state of.")]
+[SuppressMessage("Naming", "CA1710", Justification = "The type is named after the view whose state it holds.")]
 public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
 {
     internal static readonly KeyViewState<T> Empty = new(

@@ -6,7 +6,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Http;
 
 /// <summary>Writes the response of <c>/txn</c>. It walks the transaction together with its result, to know which operations requested entries.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
+[SuppressMessage("Design", "CA1001", Justification = "The response exists only during one call, which disposes of it.")]
 internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, HttpRequestLimits limits)
 {
     private readonly bool _hasValues = !outcome.AreValuesUnavailable;

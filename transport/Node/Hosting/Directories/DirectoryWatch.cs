@@ -11,7 +11,7 @@ namespace DEngine.Engine;
 /// <param name="loop">Saves the state when a file is lost.</param>
 /// <param name="fatal">Receives the error when the directory or a file is lost.</param>
 /// <param name="due">Triggers a check. It is set by a timer, and when the node has learned something that belongs in its identity file.</param>
-[SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the source of the token.")]
+[SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the cancellation token source.")]
 internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage, NodeLoop loop, FatalErrors fatal, AsyncSignal<RealThreads> due)
 {
     /// <summary>How long the node tries to save its state after a file was lost.</summary>

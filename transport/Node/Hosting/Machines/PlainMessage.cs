@@ -17,7 +17,7 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
     /// Converts stored JSON to the plain form. JSON that this release of the application cannot read, because another release wrote it, is returned as it is
     /// stored.
     /// </summary>
-    [SuppressMessage("Design", "CA1031", Justification = "The application's constructors may throw anything, and the command has been applied all the same.")]
+    [SuppressMessage("Design", "CA1031", Justification = "The application's constructors may throw anything, and the command has already been applied.")]
     public static ReadOnlyMemory<byte> PlainOf(MessageFormat? format, ReadOnlyMemory<byte> stored)
     {
         try

@@ -12,7 +12,7 @@ namespace DEngine.Network.Clients;
 /// Handles reads of the application's services, from wire version 4 on. They are confirmed like other reads, and then executed outside the writing task,
 /// because they run the application's code or wait for an event.
 /// </content>
-[SuppressMessage("Design", "CA1001", Justification = "The source of the token has no timer and no handle.")]
+[SuppressMessage("Design", "CA1001", Justification = "The cancellation token source has no timer and no handle.")]
 internal sealed partial class ClientConnection
 {
     /// <summary>Before the read is confirmed, only authentication is checked. The permission is checked when the read is executed.</summary>

@@ -187,7 +187,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         return queued + Interlocked.Read(ref watch.SentWeight) >= WatchWindow.Weight || (queued > 0 && Interlocked.Read(ref _queuedWeight) > QueuedWeightMax);
     }
 
-    [SuppressMessage("Design", "CA1031", Justification = "What is unexpected ends the connection, whose task throws it.")]
+    [SuppressMessage("Design", "CA1031", Justification = "An unexpected exception closes the connection, whose task rethrows it.")]
     private async Task RunAsync(Watch watch, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
     {
         try

@@ -17,7 +17,7 @@ internal sealed class HandlerFlow
 
     /// <summary>Runs a handler in its own task, so that even a handler that blocks can be reported and abandoned.</summary>
     /// <returns>The exception that the handler threw, or null if it succeeded.</returns>
-    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
     public static Task<Exception?> RunAsync(string machine, Func<Task> handle) => Task.Run(async () =>
     {
         HandlerFlow flow = Current.Value = new HandlerFlow { _machine = machine };

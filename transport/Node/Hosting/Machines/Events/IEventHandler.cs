@@ -7,7 +7,7 @@ namespace DEngine;
 /// and receives the events one at a time, in order, and at least once. See docs/guides/services.md.
 /// </summary>
 /// <typeparam name="TEvent">The type of event that the state machine emits.</typeparam>
-[SuppressMessage("Naming", "CA1711", Justification = "It is the field's word, and no delegate of a .NET event is meant.")]
+[SuppressMessage("Naming", "CA1711", Justification = "This is the standard term, and the type is not a .NET event delegate.")]
 public interface IEventHandler<in TEvent>
     where TEvent : IEvent
 {

@@ -7,9 +7,9 @@ namespace DEngine.Tidy;
 /// Checks the modules of docs/internals/architecture.md. <see cref="AssemblyReferenceTests"/> checks the dependencies between projects. The modules of
 /// core share one assembly, so these tests read the source files.
 /// </summary>
-public sealed partial class RoomTests
+public sealed partial class ModuleTests
 {
-    private static readonly Dictionary<string, string[]> Rooms = new()
+    private static readonly Dictionary<string, string[]> Modules = new()
     {
         ["core"] = ["Protocol", "Consensus", "Node", "Store", "Machines", "Durability"],
         ["storage"] = ["Disk", "Log", "Pages", "Snapshots", "Backup", "Migration", "Raw", "Faster", "Testing"],
@@ -17,7 +17,7 @@ public sealed partial class RoomTests
     };
 
     /// <summary>The other modules that each module of core may use. A snapshot has a section for each kind of state, so Durability uses them all.</summary>
-    private static readonly Dictionary<string, string[]> MayName = new()
+    private static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["Consensus"] = ["Durability"],
         ["Store"] = ["Consensus", "Durability"],
@@ -27,38 +27,42 @@ public sealed partial class RoomTests
     };
 
     [Fact]
-    public void Every_source_of_the_product_is_in_a_room()
+    public void Every_product_source_file_is_in_a_module()
     {
         Findings.MustBeExcepted(
             from file in Repository.Sources
             let folders = file.Path.Split('/')
-            where Rooms.TryGetValue(folders[0], out string[]? rooms) && !rooms.Contains(folders[1])
-            select new Finding(file.Path, $"is in none of: {string.Join(", ", Rooms[folders[0]])}"),
-            "The tree shows the architecture.");
+            where Modules.TryGetValue(folders[0], out string[]? modules) && !modules.Contains(folders[1])
+            select new Finding(file.Path, $"is in none of: {string.Join(", ", Modules[folders[0]])}"),
+            "The folder structure must match the architecture.");
     }
 
     [Fact]
-    public void The_rooms_of_core_name_each_other_in_one_direction()
+    public void The_modules_of_core_use_only_their_allowed_dependencies()
     {
-        CoreFile[] files = [.. Repository.Sources.Where(file => file.Path.Split('/') is ["core", var room, ..] && MayName.ContainsKey(room)).Select(file => new CoreFile(file))];
+        CoreFile[] files =
+        [
+            .. Repository.Sources.Where(file => file.Path.Split('/') is ["core", var module, ..] && MayUse.ContainsKey(module))
+                .Select(file => new CoreFile(file)),
+        ];
         ILookup<string, CoreFile> homes = files.SelectMany(file => file.Types, (file, type) => (file, type)).ToLookup(pair => pair.type, pair => pair.file);
         Findings.MustBeExcepted(
             from file in files
             from word in file.Words
             from home in homes[word]
-            where home.Room != file.Room && !MayName[file.Room].Contains(home.Room) && file.Sees(home.Namespace, word)
-            select new Finding(file.Path, $"names {word} of {home.Room}; {file.Room} may name: {string.Join(", ", MayName[file.Room])}"),
-            "Consensus knows no state, the store knows no application, and only Node puts the rooms together.");
+            where home.Module != file.Module && !MayUse[file.Module].Contains(home.Module) && file.Sees(home.Namespace, word)
+            select new Finding(file.Path, $"uses {word} from {home.Module}; {file.Module} may use: {string.Join(", ", MayUse[file.Module])}"),
+            "Consensus must not depend on the replicated state, nor the store on state machines. Only Node combines the modules.");
     }
 
     [Fact]
-    public void No_face_and_no_part_takes_the_whole_engine()
+    public void No_API_front_end_or_node_component_depends_on_EmbeddedEngine()
     {
         Findings.MustBeExcepted(
             from file in Repository.Sources
             where file.Path.StartsWith("transport/Apis/", StringComparison.Ordinal) || PartOfNode().IsMatch(file.Path)
             where !file.Path.EndsWith("Extensions.cs", StringComparison.Ordinal) && WholeEngine().IsMatch(file.Only(Part.Code))
-            select new Finding(file.Path, "takes EmbeddedEngine; take the part of NodeParts that it uses"),
+            select new Finding(file.Path, "depends on EmbeddedEngine; pass it the member of NodeParts that it needs"),
             "EmbeddedEngine is the application's facade.");
     }
 
@@ -83,7 +87,7 @@ public sealed partial class RoomTests
 
         public string Path => source.Path;
 
-        public string Room => Path.Split('/')[1];
+        public string Module => Path.Split('/')[1];
 
         public string Namespace => DeclaredNamespace().Match(_code).Groups[1].Value;
 
