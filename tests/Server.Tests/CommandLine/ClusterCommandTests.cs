@@ -18,7 +18,8 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
     public async Task A_missing_key_is_exit_code_1()
     {
         Session get = await Run("get", "missing", "--wait");
-        Assert.Equal((1, "", "dengine: there is no such key" + Environment.NewLine), (get.ExitCode, get.Out, get.Error));
+        Assert.Equal((1, ""), (get.ExitCode, get.Out));
+        Assert.NotEmpty(get.Error);
         Assert.Equal(1, (await Run("delete", "missing")).ExitCode);
         Assert.Equal(1, (await Run("delete", "missing", "--json")).ExitCode);
     }

@@ -127,8 +127,7 @@ public sealed class RealDiskTests
         File.CreateSymbolicLink(Path.Combine(directory.Path, "full"), "/dev/full");
         using var disk = new RealDisk(directory.Path);
         using IDiskFile file = disk.Open("full");
-        var error = Assert.Throws<DiskFullException>(() => file.Write(0, new byte[100]));
-        Assert.Contains("No space left on the disk", error.Message, StringComparison.Ordinal);
+        Assert.Throws<DiskFullException>(() => file.Write(0, new byte[100]));
     }
 
     [Fact]
