@@ -10,8 +10,7 @@ public sealed partial class ManualTests
 
     private static readonly string[] PagesForUsers = ["README.md", "docs/", "examples/", "storage/Testing/", "transport/"];
 
-    private static readonly string[] PagesWithHistory =
-        ["docs/operating/upgrading.md", "docs/reference/older-releases.md", "docs/reference/glossary.md", "docs/internals/"];
+    private static readonly string[] PagesWithHistory = ["docs/operating/upgrading.md", "docs/reference/glossary.md", "docs/internals/"];
 
     [Fact]
     public void A_page_for_users_names_no_older_release_and_no_number_of_a_feature_level()
@@ -23,7 +22,7 @@ public sealed partial class ManualTests
             from line in Repository.Read(page).Split('\n').Index()
             from number in HistoryIn(line.Item, today, hasRatios: page == BenchmarksPage)
             select new Finding($"{page}:{line.Index + 1}", $"names {number}"),
-            "What concerns an older release or a feature level stands in docs/operating/upgrading.md or docs/reference/older-releases.md.");
+            "What concerns an older release or a feature level stands in docs/operating/upgrading.md.");
     }
 
     [Theory]
