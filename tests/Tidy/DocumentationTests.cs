@@ -8,10 +8,12 @@ public sealed partial class DocumentationTests
 {
     private const string IndexPage = "docs/README.md";
     private const string InvariantsPage = "docs/internals/invariants.md";
-    private const string BugsPage = "docs/internals/known-bugs.md";
+    private const string BugsPage = "docs/internals/consensus-pitfalls.md";
 
     /// <summary>These pages name the reader's files.</summary>
     private const string TutorialPage = "docs/start/tutorial.md", SqlitePage = "docs/guides/sqlite.md", EntityFrameworkPage = "docs/guides/ef-core.md";
+
+    private static readonly string[] SimulatorPages = ["simulation/scenarios.md", "simulation/checkers.md"];
 
     private static readonly string[] FilesThatNamePages =
         ["*.cs", "*.js", "*.sh", "*.toml", "*.yml", "*.yaml", "*.props", "*.targets", "*.scenario", "Makefile"];
@@ -137,7 +139,7 @@ public sealed partial class DocumentationTests
     {
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal)
-                && page is not (TutorialPage or SqlitePage or EntityFrameworkPage))
+                && page is not (TutorialPage or SqlitePage or EntityFrameworkPage)).Concat(SimulatorPages)
             from match in ShortPath().Matches(Repository.Read(page))
             let path = match.Groups["path"].Value
             where !Repository.Sources.Any(source => source.Path.EndsWith($"/{path}", StringComparison.Ordinal))
