@@ -1,6 +1,6 @@
 // Copies the pages that the README leads to into a directory for DocFX, and generates the site's navigation from docs/README.md.
 // Usage, from the repository's root: dotnet run docs/site/stage.cs -- DIRECTORY [URL]
-// Links to other files of the repository get the prefix URL. Without it they become plain text.
+// Links to other files of the repository, including the pages for contributors, get the prefix URL. Without it they become plain text.
 #:property PublishAot=false
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -29,6 +29,12 @@ return broken.Count == 0 ? 0 : 1;
 // DocFX and GitHub Pages skip directories whose name starts with a dot.
 static string StagedPath(string file) => file == Home ? "index.md" : file.TrimStart('.');
 
+static bool BelongsOnSite(string file) =>
+    Path.GetExtension(file) is ".md" or ".png" or ".svg"
+    && !file.StartsWith("docs/internals/", StringComparison.Ordinal)
+    && !file.StartsWith("tests/", StringComparison.Ordinal)
+    && file is not ("simulation/scenarios.md" or "simulation/checkers.md");
+
 static string Relative(string directory, string path) => Path.GetRelativePath(directory, path).Replace('\\', '/');
 
 string Rewrite(string page, Match match)
@@ -43,7 +49,7 @@ string Rewrite(string page, Match match)
         return text;
     }
 
-    if (Path.GetExtension(file) is not (".md" or ".png" or ".svg")) return sources is null ? text : $"[{text}]({sources}/{file}{match.Groups["anchor"]})";
+    if (!BelongsOnSite(file)) return sources is null ? text : $"[{text}]({sources}/{file}{match.Groups["anchor"]})";
     if (found.Add(file)) waiting.Enqueue(file);
     return $"[{text}]({Relative(directory, StagedPath(file))}{match.Groups["anchor"]})";
 }
@@ -55,7 +61,8 @@ IEnumerable<Entry> Sections()
     foreach (string section in File.ReadAllText(Index).ReplaceLineEndings("\n").Split("\n## ").Skip(1))
     {
         IEnumerable<Entry> pages = link.Matches(section).Select(match => new Entry(match.Groups["text"].Value, match.Groups["path"].Value));
-        yield return new(section.Split('\n')[0], null, [.. pages.Where(page => Path.GetExtension(page.Href) == ".md" && listed.Add(page.Href!))]);
+        pages = pages.Where(page => Path.GetExtension(page.Href) == ".md" && BelongsOnSite(Relative(".", Path.Combine("docs", page.Href!))));
+        yield return new(section.Split('\n')[0], null, [.. pages.Where(page => listed.Add(page.Href!))]);
     }
 }
 
