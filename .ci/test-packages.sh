@@ -217,7 +217,7 @@ says service 'book 7 is overdue, ada has it'
 guide_in_host calls docs/guides/calls.md 2
 says calls 'order 7 is paid, receipt for invoice/7'
 
-guide_in_host machine docs/guides/state-machines.md 1
+guide_in_host machine docs/reference/json-state-machine.md 1
 says machine 'bob: False, seat 7: ada'
 
 types=1 block=2 program own docs/guides/own-state-machine.md Microsoft.NET.Sdk "DEngine=$version" "DEngine.Testing=$version"
@@ -234,7 +234,7 @@ says own-log '[1-9][0-9]* cases passed'
 # The page's fourth block tests that state machine. Two seeds show that the package works.
 mkdir "$work/simulated"
 cp "$work/machine/Types.cs" "$work/simulated/Seats.cs"
-block=4 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+block=4 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs/reference/json-state-machine.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says simulated '2 seeds passed'
 
 # The warnings about state machines also reach a project that has no client.

@@ -178,7 +178,7 @@ jobs:
       - run: |
           cat dengine-*/SHA256SUMS >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" dengine-*/*.gz SHA256SUMS --verify-tag --title "DEngine $VERSION" \
-            --notes "[The changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md) lists the changes and the upgrade steps."
+            --notes "[The changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md) lists the changes, and links to the upgrade steps."
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Shows loop lag, queues, thread pool and garbage collection of the three nodes, from their /metrics (docs/operating/profiling.md).
+# Shows loop lag, queues, thread pool and garbage collection of the three nodes, from their /metrics (docs/operating/monitoring.md).
 # Starts the nodes unless one is already running. Ctrl+C stops only the nodes that this script started.
 command -v curl >/dev/null || { echo "The console needs curl." >&2; exit 2; }
 cluster=

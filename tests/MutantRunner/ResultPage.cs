@@ -47,7 +47,7 @@ internal static class ResultPage
             The unchanged code must pass the same seed or test.
             The checkers were written with these bugs in mind, so mutation testing guards against regressions but says little about unknown bugs.
 
-            Uppercase names are the tags of the simulator's [checkers](../../docs/internals/checkers.md).
+            Uppercase names are the tags of the simulator's [checkers](../../simulation/checkers.md).
             Only the first checker that fails is listed, so checkers that act as a backup for others do not appear.
 
             | found by | mutants |

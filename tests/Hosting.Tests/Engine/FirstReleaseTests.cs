@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>What applications of 0.1.0-preview called still works (docs/reference/older-releases.md).</summary>
+/// <summary>What applications of 0.1.0-preview called still works (docs/operating/upgrading.md).</summary>
 public sealed class FirstReleaseTests
 {
     private static readonly CancellationToken Cancelled = new(canceled: true);

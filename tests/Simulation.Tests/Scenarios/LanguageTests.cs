@@ -14,7 +14,7 @@ public sealed partial class LanguageTests
 {
     private static readonly string[] Statements = ReadExamples("statements.txt");
     private static readonly string[] Settings = ReadExamples("settings.txt");
-    private static readonly string Page = ScenarioFiles.Read("../../docs/internals/scenarios.md");
+    private static readonly string Page = ScenarioFiles.Read("../../simulation/scenarios.md");
 
     public static TheoryData<string> Examples => [.. Statements, .. Settings];
 

@@ -95,7 +95,7 @@ public sealed class RenderedReleaseTests(ChartControlPlane plane) : IClassFixtur
         await ApplyAsync(release, await release.RenderAsync("--show-only", "templates/certificates.yaml"));
         string[] before = await CertificatesAsync(release);
 
-        string[] guide = await File.ReadAllLinesAsync(Helm.PathOf("docs", "reference", "older-releases.md"));
+        string[] guide = await File.ReadAllLinesAsync(Helm.PathOf("docs", "operating", "upgrading.md"));
         await release.KubectlAsync("", guide.Single(line => line.StartsWith("    kubectl annotate", StringComparison.Ordinal)).Trim().Split(' ')[1..]);
         release.Chart = Helm.Chart;
         await ApplyAndPruneAsync(release, await release.RenderAsync(OnlyTheJob));
