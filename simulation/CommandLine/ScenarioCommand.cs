@@ -10,7 +10,7 @@ internal static class ScenarioCommand
     {
         var files = new Argument<string[]>("FILE")
         {
-            Description = "The scenario files to run. See docs/internals/scenarios.md for the syntax.",
+            Description = "The scenario files to run. See simulation/scenarios.md for the syntax.",
             Arity = ArgumentArity.OneOrMore,
         };
         var trace = new Option<bool>("--trace") { Description = "Print a line for each step, operation, and change of role, log or commit index." };

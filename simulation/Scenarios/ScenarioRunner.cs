@@ -21,7 +21,7 @@ public static class ScenarioRunner
 {
     /// <summary>Parses and runs a scenario.</summary>
     /// <param name="name">The scenario's name in messages, normally its file name.</param>
-    /// <param name="text">The scenario, in the syntax that docs/internals/scenarios.md describes.</param>
+    /// <param name="text">The scenario, in the syntax that simulation/scenarios.md describes.</param>
     /// <param name="trace">The writer that receives one line for each event, or null for no trace.</param>
     /// <exception cref="FormatException">
     /// The text is not a valid scenario, or needs an application's state machine. The message names the file and the line.

@@ -8,10 +8,12 @@ public sealed partial class DocumentationTests
 {
     private const string IndexPage = "docs/README.md";
     private const string InvariantsPage = "docs/internals/invariants.md";
-    private const string BugsPage = "docs/internals/known-bugs.md";
+    private const string BugsPage = "docs/internals/consensus-pitfalls.md";
 
     /// <summary>These pages name the reader's files.</summary>
     private const string TutorialPage = "docs/start/tutorial.md", SqlitePage = "docs/guides/sqlite.md", EntityFrameworkPage = "docs/guides/ef-core.md";
+
+    private static readonly string[] SimulatorPages = ["simulation/scenarios.md", "simulation/checkers.md"];
 
     private static readonly string[] FilesThatNamePages =
         ["*.cs", "*.js", "*.sh", "*.toml", "*.yml", "*.yaml", "*.props", "*.targets", "*.scenario", "Makefile"];
@@ -104,7 +106,7 @@ public sealed partial class DocumentationTests
         HashSet<string> listed = [.. Markdown.LinksOf(IndexPage).Select(link => link.Path)];
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md")
-            where page.StartsWith("docs/", StringComparison.Ordinal) && page != IndexPage && !listed.Contains(page)
+            where page.StartsWith("docs/", StringComparison.Ordinal) && page != IndexPage && !listed.Contains(page) && !HasMoved(page)
             select new Finding(page, $"has no link in {IndexPage}"),
             "A reader can find every page.");
     }
@@ -137,13 +139,16 @@ public sealed partial class DocumentationTests
     {
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal)
-                && page is not (TutorialPage or SqlitePage or EntityFrameworkPage))
+                && page is not (TutorialPage or SqlitePage or EntityFrameworkPage)).Concat(SimulatorPages)
             from match in ShortPath().Matches(Repository.Read(page))
             let path = match.Groups["path"].Value
             where !Repository.Sources.Any(source => source.Path.EndsWith($"/{path}", StringComparison.Ordinal))
             select new Finding(page, $"names {path}, which does not exist"),
             "What the texts point at is there.");
     }
+
+    /// <summary>A moved page leaves a stub at its old path if a released message or package names that path.</summary>
+    private static bool HasMoved(string page) => Repository.Read(page).Contains("\nThis page has moved to [", StringComparison.Ordinal);
 
     private static IEnumerable<(string Number, string Section)> Invariants() =>
         InvariantSection().Matches(Repository.Read(InvariantsPage)).Select(match => (match.Groups["number"].Value, match.Value));

@@ -17,7 +17,8 @@ public sealed class NoLeaderException(string message, LeaderInfo? leader = null)
 
 /// <summary>
 /// The exception that is thrown when the outcome of a write is unknown, because the response was lost or the caller canceled. The write may have been applied,
-/// or may still be. Read before you retry: repeating a put of the same value is harmless, but repeating a compare-and-swap is not.
+/// or may still be. Read before you retry: a repeated put can undo another client's write, and a repeated compare-and-swap can fail
+/// because the first one succeeded.
 /// </summary>
 public sealed class UnknownOutcomeException(string message, Exception? inner = null) : DEngineException(ErrorCodes.UnknownOutcome, message, inner);
 

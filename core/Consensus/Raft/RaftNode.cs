@@ -59,7 +59,7 @@ namespace DEngine.Core.Raft;
 /// Forming, Recovery, Filling, Abandoned and Witness go beyond both texts: they decide whose vote counts when disks lose data.
 /// <para>
 /// The caller, <c>core/Node/Node.Pump.cs</c>, writes to the disk, sends the messages and applies committed entries. A tag such as (K3) names an invariant in
-/// docs/internals/invariants.md, and one such as (BUGS S3) names an entry in docs/internals/known-bugs.md.
+/// docs/internals/invariants.md, and one such as (BUGS S3) names an entry in docs/internals/consensus-pitfalls.md.
 /// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]

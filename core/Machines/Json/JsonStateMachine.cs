@@ -22,7 +22,7 @@ namespace DEngine.Core.StateMachine;
 /// The type of the commands. Commands remain in the log, so every later version of the application must be able to deserialize them.
 /// </typeparam>
 /// <typeparam name="TReply">The type of the replies. A reply must be smaller than 32 KiB as JSON.</typeparam>
-/// <remarks>See docs/guides/state-machines.md.</remarks>
+/// <remarks>See docs/reference/json-state-machine.md.</remarks>
 /// <example>
 /// <code>
 /// using DEngine;

@@ -70,7 +70,7 @@ internal sealed class LineParser(Scenario scenario)
             _ when ScenarioParser.Presets.ContainsKey(verb) =>
                 throw words.Wrong($"'{verb}' must come after the settings, and before the first line that does something"),
             _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings must come before everything else"),
-            _ => throw words.Wrong($"unknown statement '{verb}'; a line must begin with {Beginnings} (see docs/internals/scenarios.md)"),
+            _ => throw words.Wrong($"unknown statement '{verb}'; a line must begin with {Beginnings} (see simulation/scenarios.md)"),
         });
         words.End();
     }

@@ -8,7 +8,8 @@ namespace DEngine;
 
 /// <summary>
 /// A lease that is renewed automatically until it is disposed, created by <see cref="StoreCoordinationExtensions.LeaseAsync"/>. A key that you put with this
-/// lease's <see cref="Id"/> in the <see cref="PutOptions.Lease"/> option exists only while this process is running. This type is thread-safe.
+/// lease's <see cref="Id"/> in the <see cref="PutOptions.Lease"/> option is deleted when the lease is disposed. If this process crashes, the key
+/// remains until the lease's time to live ends. This type is thread-safe.
 /// </summary>
 public sealed class KeyLease : IAsyncDisposable
 {

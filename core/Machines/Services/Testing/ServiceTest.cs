@@ -4,7 +4,7 @@ using DEngine.Protocol.Services;
 namespace DEngine;
 
 #pragma warning disable RS0030 // The test controls the date, and no clock is read.
-/// <summary>Creates unit tests for a <see cref="ReplicatedService{TState}"/>, which run without a cluster. See docs/guides/testing-services.md.</summary>
+/// <summary>Creates unit tests for a <see cref="ReplicatedService{TState}"/>, which run without a cluster. See docs/guides/testing.md.</summary>
 /// <example>
 /// <code>
 /// using DEngine;

@@ -98,7 +98,7 @@ public sealed class ClusterMember
 
     /// <summary>
     /// Gets or sets whether the member is a witness, which votes but stores no data, serves no requests and never becomes the leader. The default is false. See
-    /// docs/reference/witness.md.
+    /// docs/operating/members.md.
     /// </summary>
     public bool Witness { get; set; }
 }
