@@ -24,7 +24,7 @@ internal static class Failures
         catch (Exception error) when (error is RpcException or IOException or InvalidDataException or TimeoutException or Win32Exception)
         {
             await Task.Delay(Grace, cancellationToken);
-            return EndOf(group) ?? (error is RpcException refusal ? LargeStoreClient.Describe(refusal) : error.Message);
+            return EndOf(group) ?? (error is RpcException rejection ? LargeStoreClient.Describe(rejection) : error.Message);
         }
     }
 

@@ -82,9 +82,9 @@ public sealed partial class Node
                 _raft.OnSnapshotStored(stored.Snapshot, stored.NextOffset, now);
                 _installs?.OnStored(stored, now);
                 break;
-            case SnapshotResult.NotAgreed refused:
+            case SnapshotResult.NotAgreed rejected:
                 _freeSpace.OnTransferEnded();
-                _raft.OnSnapshotNotAgreed(refused.Snapshot, now);
+                _raft.OnSnapshotNotAgreed(rejected.Snapshot, now);
                 break;
             case SnapshotResult.Received received:
                 _freeSpace.OnTransferEnded();

@@ -213,7 +213,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     private StoreReply Compact(long revision)
     {
-        if (RejectionOfRevision(revision) is { } refusal) return refusal;
+        if (RejectionOfRevision(revision) is { } rejection) return rejection;
         CompactCommands++;
         bool hasRisen = RaiseCompactRevision(revision);
         return Done(_header.CompactRevision) with { Succeeded = hasRisen };

@@ -87,10 +87,10 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
             warning = new DirectoryBackup(copy, node.BootId) { Sessions = plan.Node.Sessions, Log = new() { MendBytesMax = plan.Disk.MendBytesMax } }
                 .Write(WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill), world.Machine), bytes => file.Write(bytes.Span));
         }
-        catch (IOException refusal)
+        catch (IOException rejection)
         {
             if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasDamagedPage || node.Truth.Harm != default)) return;
-            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, but its backup fails: {refusal.Message}");
+            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, but its backup fails: {rejection.Message}");
         }
 
         verifier.Add(file.WrittenSpan);

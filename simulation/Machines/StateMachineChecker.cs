@@ -153,8 +153,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// </summary>
     public byte[]? DrawCommand(int client, Dice dice)
     {
-        bool isRefused = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
-        if (isRefused && dice.Next(8) != 0) return null;
+        bool isRejected = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
+        if (isRejected && dice.Next(8) != 0) return null;
         return ClientOf(client)?.Draw(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
     }
 
@@ -225,10 +225,10 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     }
 
     /// <summary>Returns whether a leader has a reason to reject a command or batch as invalid.</summary>
-    public bool MayReject(ReadOnlySpan<byte> command, Rejection refusal)
+    public bool MayReject(ReadOnlySpan<byte> command, Rejection rejection)
     {
         bool isBatch = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
-        return refusal.Cause switch
+        return rejection.Cause switch
         {
             RejectionCause.Halted => MayHalt,
             RejectionCause.VersionNotRaised or RejectionCause.LeaderOutdated => own.CreateOld is not null,
@@ -236,7 +236,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
             RejectionCause.LevelTooLow => isBatch,
             RejectionCause.MemberOutdated => isBatch || own.CreateOld is not null,
             RejectionCause.VersionNotDeclared => own.CreateOld is not null,
-            _ => !refusal.IsStated,
+            _ => !rejection.IsStated,
         };
     }
 

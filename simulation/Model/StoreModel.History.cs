@@ -66,7 +66,7 @@ internal sealed partial class StoreModel
             case StoreCommand.Transact transact:
                 var run = new TxnModel(State, _past[^1], revision => _past[(int)revision], NewLease);
                 bool succeeded = run.Run(transact.Transaction);
-                if (run.Rejection is { } refusal) return Rejected(refusal.Status, refusal.Detail);
+                if (run.Rejection is { } rejection) return Rejected(rejection.Status, rejection.Detail);
                 State = run.State with { Responses = run.Responses };
                 return Done([.. run.Numbers]) with { Succeeded = succeeded };
             case StoreCommand.Grant grant:

@@ -422,8 +422,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         {
             // A new file name needs space in the directory.
             int kept = (int)random.Next(1 << 20);
-            DiskOperationKind refused = random.Chance(0.7) ? DiskOperationKind.Write : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
-            world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, refused, count, kept, duration));
+            DiskOperationKind rejected = random.Chance(0.7) ? DiskOperationKind.Write : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
+            world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, rejected, count, kept, duration));
             return;
         }
 

@@ -139,8 +139,8 @@ internal static class Phases
         if (new CostBoundChecker(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
         string handOver = HandOver(world, plan, bound);
         if (handOver.Length > 0) return handOver;
-        string refused = MembershipChangeChecker.FindRejectedChange(world, plan);
-        if (refused.Length > 0) return refused;
+        string rejected = MembershipChangeChecker.FindRejectedChange(world, plan);
+        if (rejected.Length > 0) return rejected;
         string unreplaced = ReplacementOutcomeChecker.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
         if (plan.HasAddresses && AdminRequestOutcomeChecker.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;

@@ -105,9 +105,9 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         NoteLeader(request, wire, answer);
         if (request.Kind == RequestKind.Command)
         {
-            bool isRefused = answer.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
+            bool isRejected = answer.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
                 or CommandStatus.SessionExpired or CommandStatus.SessionWindowExceeded;
-            if (isRefused && _attempts.Remove(request.Attempt, out Asked? refused)) refused.Open--;
+            if (isRejected && _attempts.Remove(request.Attempt, out Asked? rejected)) rejected.Open--;
             _router.OnResult(wire.Connection, request.Attempt, answer.Status, answer.Leader, answer.Reply, Now);
         }
         else if (_router.OnReadResult(wire.Connection, request.Attempt, answer.ReadStatus, Now) && _asked.Remove(request.Attempt, out Asked? asked))

@@ -67,9 +67,9 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
             return nameof(HistoryEventType.Ok);
         }
 
-        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRejection.In(refusal) != AccessCheckResult.Allowed)
+        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply rejection) && AccessRejection.In(rejection) != AccessCheckResult.Allowed)
         {
-            _ = JudgeReply(operation, reply, refusal.Revision);
+            _ = JudgeReply(operation, reply, rejection.Revision);
             world.Contents.Add(Quantity.RefusedCalls);
             return Failed(operation, now);
         }
@@ -149,12 +149,12 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         return Failed(operation, now);
     }
 
-    public void RejectedByQuota(ClientOperation operation, Rejection refusal)
+    public void RejectedByQuota(ClientOperation operation, Rejection rejection)
     {
         QuotaChecker.OnRejected(
-            refusal, operation.Command, world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
-        if (refusal.Cause is RejectionCause.LeaseQuota or RejectionCause.KeysQuota or RejectionCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
-        if (refusal.Cause is RejectionCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
+            rejection, operation.Command, world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
+        if (rejection.Cause is RejectionCause.LeaseQuota or RejectionCause.KeysQuota or RejectionCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
+        if (rejection.Cause is RejectionCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
     }
 
     /// <summary>Records that the operation definitely did not happen.</summary>

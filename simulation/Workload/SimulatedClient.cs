@@ -372,8 +372,8 @@ internal sealed class SimulatedClient : ISessionPort
     private void OnOperationAnswer(ClientOperation operation, Answer answer)
     {
         TimeSpan now = _world.Queue.Now;
-        bool isRefused = answer.Outcome is OperationOutcome.NoLeader or OperationOutcome.Overloaded;
-        TryStep step = operation.Tries!.After(isRefused ? TryEnd.Refused : TryEnd.Answered);
+        bool isRejected = answer.Outcome is OperationOutcome.NoLeader or OperationOutcome.Overloaded;
+        TryStep step = operation.Tries!.After(isRejected ? TryEnd.Refused : TryEnd.Answered);
         if (step == TryStep.Done || !operation.Tries.MayBegin(now)) Complete(operation, answer.Outcome, answer.Reply);
         else operation.RetryAt = step == TryStep.Again ? now : now + _plan.Node.OwnSession.RetryInterval;
     }

@@ -33,10 +33,10 @@ internal sealed partial class SimulatedWorld
     /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
     /// directory: it has forgotten what it sent itself, and does not know that yet.
     /// </summary>
-    public void OnRejected(SimulatedNode hearer, RefusedWord refused)
+    public void OnRejected(SimulatedNode hearer, RefusedWord rejected)
     {
-        bool isRight = _liars.Contains(refused.From) || !hearer.HasOwnDirectory;
-        if (!isRight) throw new ViolationException($"WORD {hearer.Id} rejects a message from a correct node: {refused}");
+        bool isRight = _liars.Contains(rejected.From) || !hearer.HasOwnDirectory;
+        if (!isRight) throw new ViolationException($"WORD {hearer.Id} rejects a message from a correct node: {rejected}");
         hearer.Rejected++;
     }
 

@@ -374,9 +374,9 @@ internal sealed partial class SimulatedWorld
             // The node is not restarted until the wrong directory has been dealt with.
             node.Crash(Unsynced.Stays);
         }
-        catch (InvalidDataException refusal)
+        catch (InvalidDataException rejection)
         {
-            OnDataTooNew(node, refusal.Message);
+            OnDataTooNew(node, rejection.Message);
         }
         catch (IOException failure)
         {

@@ -90,7 +90,7 @@ internal sealed class DirectoryLock : IDisposable
     private static SafeFileHandle? TakeDirectory(string directory)
     {
         SafeFileHandle handle = UnixLock.OpenToRead(directory, out _);
-        LockResult answer = handle.IsInvalid ? LockResult.Refused : UnixLock.TryTake(handle, isShared: false);
+        LockResult answer = handle.IsInvalid ? LockResult.Rejected : UnixLock.TryTake(handle, isShared: false);
         if (answer == LockResult.Taken) return handle;
         handle.Dispose();
         return answer == LockResult.Held ? throw InUse(directory, "its lock", cause: null) : null;

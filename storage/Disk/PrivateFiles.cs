@@ -19,7 +19,7 @@ internal static class PrivateFiles
         {
             File.SetUnixFileMode(file, OfFile);
         }
-        catch (Exception refused) when (refused is UnauthorizedAccessException || (refused is IOException io && DiskErrors.IsUnsupported(io)))
+        catch (Exception denied) when (denied is UnauthorizedAccessException || (denied is IOException io && DiskErrors.IsUnsupported(io)))
         {
             // On a file system without permissions, such as FAT or a network share, the mount options determine which users may read the file.
         }

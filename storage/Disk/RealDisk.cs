@@ -168,7 +168,7 @@ public sealed class RealDisk : IDisk
 
     private void WithDescriptor(Action open)
     {
-        if (FindRejection(open) is { } refusal) _wait!(refusal, () => FindRejection(open) is null);
+        if (FindRejection(open) is { } rejection) _wait!(rejection, () => FindRejection(open) is null);
     }
 
     private IOException? FindRejection(Action open)

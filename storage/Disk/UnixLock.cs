@@ -25,7 +25,7 @@ internal static partial class UnixLock
         {
             int error = Marshal.GetLastPInvokeError();
             if (error == Interrupted) continue;
-            return error == (OperatingSystem.IsMacOS() ? WouldBlockMacOs : WouldBlockLinux) ? LockResult.Held : LockResult.Refused;
+            return error == (OperatingSystem.IsMacOS() ? WouldBlockMacOs : WouldBlockLinux) ? LockResult.Held : LockResult.Rejected;
         }
 
         return LockResult.Taken;
@@ -68,5 +68,5 @@ internal enum LockResult
     Held,
 
     /// <summary>The file system does not support locks.</summary>
-    Refused,
+    Rejected,
 }

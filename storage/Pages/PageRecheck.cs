@@ -118,7 +118,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     }
 
     /// <returns>The I/O error, or null if the read returned bytes. If those bytes are wrong, the volume has recorded the corruption.</returns>
-    private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads, out string? refusal) ? refusal : null;
+    private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads, out string? rejection) ? rejection : null;
 
     private void SaveIfWhole(Page page)
     {

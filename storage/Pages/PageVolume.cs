@@ -85,9 +85,9 @@ internal sealed class PageVolume : IValueStore
     public bool TryVerify(Page page, Row record, IPageReads reads) => TryVerify(page, record, reads, out _);
 
     /// <summary>Verifies a value like the other overload, and also provides the error if the read failed with an I/O error.</summary>
-    public bool TryVerify(Page page, Row record, IPageReads reads, out string? refusal)
+    public bool TryVerify(Page page, Row record, IPageReads reads, out string? rejection)
     {
-        refusal = null;
+        rejection = null;
         try
         {
             // Readers may still have a file open that has been deleted or renamed.
@@ -100,7 +100,7 @@ internal sealed class PageVolume : IValueStore
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
             // Nothing has been learned about the value, and a recheck follows.
-            refusal = failure.Message;
+            rejection = failure.Message;
             return true;
         }
 

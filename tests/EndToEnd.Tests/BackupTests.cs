@@ -88,9 +88,9 @@ public sealed class BackupTests : IDisposable
         await cluster.PutAsync("k", "v");
         Assert.Equal(0, (await cluster.Run("snapshot", "save", File)).ExitCode);
         byte[] first = await System.IO.File.ReadAllBytesAsync(File);
-        Session refused = await cluster.Run("snapshot", "save", File);
-        Assert.Equal(2, refused.ExitCode);
-        Assert.Contains("already", refused.Error, StringComparison.Ordinal);
+        Session rejected = await cluster.Run("snapshot", "save", File);
+        Assert.Equal(2, rejected.ExitCode);
+        Assert.Contains("already", rejected.Error, StringComparison.Ordinal);
         Assert.Equal(first, await System.IO.File.ReadAllBytesAsync(File));
         await cluster.PutAsync("k", "w");
         Session replaced = await cluster.Run("snapshot", "save", File, "--force", "--json");

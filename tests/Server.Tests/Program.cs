@@ -6,7 +6,7 @@ using DEngine.Server.Tests.Storage;
 using DEngine.Server.Tests.Torture;
 
 if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
-if (args is [RefusalTests.ThrowingVerb, string file, _, .. var command]) return await RefusalTests.RunThrowingAsync(file, command);
+if (args is [RejectionTests.ThrowingVerb, string file, _, .. var command]) return await RejectionTests.RunThrowingAsync(file, command);
 if (args is [FatalExitTests.Verb, string trigger, _, .. var start]) return await FatalExitTests.RunAsync(trigger, start);
 if (args is [ServiceOnFullDiskTests.Verb, string volume, string level, string cause]) return await ServiceOnFullDiskTests.ServeAsync(volume, level, cause);
 if (args is [FuzzCommand.WorkerVerb, string target]) return FuzzCommand.Serve(target);

@@ -320,12 +320,12 @@ public sealed partial class DEngineClient
         private static bool TrySendQuery(NativeConnection connection, ReadAttempt attempt)
         {
             RemoteRead read = attempt.Read;
-            DEngineException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
+            DEngineException? rejection = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
                 : read.IsOfTime && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
                 : connection.CheckRequest(read.Query.Length);
             ReadOnlyMemory<byte> query = connection.HasServices || read.QueryBeforeServices.IsEmpty ? read.Query : read.QueryBeforeServices;
-            if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);
-            attempt.End(refusal);
+            if (rejection is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);
+            attempt.End(rejection);
             return false;
         }
 

@@ -46,12 +46,12 @@ public sealed partial class DEngineClient
         if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
     }
 
-    private async Call<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
+    private async Call<WriteResult> SubmitAgainAsync(WriteResult rejected, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         // A rejection at apply time may only mean that the node did not know that authentication is enabled, and omitted the name in the client's certificate.
-        if (refused.Rejection == AccessCheckResult.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
-            refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
-        return refused.Rejection == AccessCheckResult.Allowed ? refused : throw ErrorOf(refused.Rejection, RequestSummary.Of(command.Span));
+        if (rejected.Rejection == AccessCheckResult.Unauthenticated && (_options.User is not null || rejected.Reply.Revision > 0) && TryLoginAgain())
+            rejected = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
+        return rejected.Rejection == AccessCheckResult.Allowed ? rejected : throw ErrorOf(rejected.Rejection, RequestSummary.Of(command.Span));
     }
 
     private async Call<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)

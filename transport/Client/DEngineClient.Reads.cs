@@ -39,11 +39,11 @@ public sealed partial class DEngineClient
         }
     }
 
-    private void OnReadPutOff(long connection, ulong id, Rejection refusal)
+    private void OnReadPutOff(long connection, ulong id, Rejection rejection)
     {
         lock (_gate)
         {
-            _reads.GetValueOrDefault(id)?.Read.Rejection = refusal;
+            _reads.GetValueOrDefault(id)?.Read.Rejection = rejection;
             _router.OnReadThrottled(connection, id, _clock.Now);
         }
     }

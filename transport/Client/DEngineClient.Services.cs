@@ -49,11 +49,11 @@ public sealed partial class DEngineClient
             CommandBuffer command = new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: true).Encode(_prefix);
             WriteResult written = await client.SubmitAsync(command, static (_, written) => written, cancellationToken);
             if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
-            if (written.Cause is not { } refusal) throw client.ErrorOf(written);
-            Exception refused = client.ErrorOf(written with { Cause = refusal with { Machine = name } });
+            if (written.Cause is not { } rejection) throw client.ErrorOf(written);
+            Exception rejected = client.ErrorOf(written with { Cause = rejection with { Machine = name } });
             var question = new ServiceRead.Rejection(name, message, idempotencyKey.Length > 0, json, written.Outcome);
-            bool mustAsk = !refusal.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
-            throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
+            bool mustAsk = !rejection.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
+            throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? rejected;
         }
 
         public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)

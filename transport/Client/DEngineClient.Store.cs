@@ -114,9 +114,9 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer)
         {
             if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
-            if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } refusal)
+            if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } rejection)
             {
-                client.OnReadPutOff(Id, message.Id, refusal);
+                client.OnReadPutOff(Id, message.Id, rejection);
                 return true;
             }
 

@@ -44,7 +44,7 @@ public sealed partial class DEngineClient
         }
 
         bool mayLoginAgain = _options.User is not null;
-        TimeSpan? endsWhenStaleFrom = request.Options.EndWhenStale ? _clock.Now : null, refusedSince = null;
+        TimeSpan? endsWhenStaleFrom = request.Options.EndWhenStale ? _clock.Now : null, rejectedSince = null;
         for (var position = new WatchPosition(request); ;)
         {
             TimeSpan openedAt = _clock.Now;
@@ -62,7 +62,7 @@ public sealed partial class DEngineClient
                     if (batch is null) continue;
                     if (credit.OnTaken(WatchWindow.WeightOf(batch), _clock.Now) is > 0 and var weight) stream.GiveCredit(weight);
                     mayLoginAgain = _options.User is not null;
-                    if (batch.Events.Count > 0) refusedSince = null;
+                    if (batch.Events.Count > 0) rejectedSince = null;
                     if (position.Advance(batch)) yield return batch;
                 }
             }
@@ -80,14 +80,14 @@ public sealed partial class DEngineClient
             }
 
             if (stream.Error is { } error and not OverloadedException) throw error;
-            if (_clock.Now - openedAt >= WatchPatience) refusedSince = null;
+            if (_clock.Now - openedAt >= WatchPatience) rejectedSince = null;
             if (!stream.WasRejected) continue;
 
             // A new watch fails as soon as no node is left to try. An established watch keeps retrying for a while, because after a failover all watches arrive
             // at the same time.
             if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
-            refusedSince ??= _clock.Now;
-            if (_clock.Now - refusedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
+            rejectedSince ??= _clock.Now;
+            if (_clock.Now - rejectedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
                 throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been able to serve it"));
 
             // An authentication attempt that hit a limit has to be retried.
@@ -239,22 +239,22 @@ public sealed partial class DEngineClient
         public void SendOver(NativeConnection connection)
         {
             if (_isOver) return;
-            if (connection.CheckRequest(request.Length) is { } refusal)
+            if (connection.CheckRequest(request.Length) is { } rejection)
             {
-                End(refusal);
+                End(rejection);
                 return;
             }
 
             // Set this before sending, because the reader grants credit without holding the lock.
             Connection = connection;
-            if (!connection.TrySend(new ClientWatch(id), request.Span)) End(wasRefused: true);
+            if (!connection.TrySend(new ClientWatch(id), request.Span)) End(wasRejected: true);
         }
 
         /// <summary>Ends the stream. Only the first call has an effect. The caller must hold the lock.</summary>
-        public void End(DEngineException? error = null, bool wasRefused = false)
+        public void End(DEngineException? error = null, bool wasRejected = false)
         {
             if (_isOver) return;
-            (_isOver, Error, WasRejected) = (true, error, wasRefused);
+            (_isOver, Error, WasRejected) = (true, error, wasRejected);
             Items.Writer.Complete();
         }
 
@@ -306,7 +306,7 @@ public sealed partial class DEngineClient
                 if (!client._streams.Remove(message.Id)) return;
                 stream.FoundNoRoom = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
                 stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
-                stream.End(error, wasRefused: true);
+                stream.End(error, wasRejected: true);
                 if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }
         }

@@ -227,7 +227,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private DEngineException ErrorOf(in WriteResult written) => written switch
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
-        { Cause: { } refusal } => refusal.IsNoLeader() ? NotServed() : refusal.ToException(),
+        { Cause: { } rejection } => rejection.IsNoLeader() ? NotServed() : rejection.ToException(),
         { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException(
             "The cluster cannot decode this write. Run the same DEngine release on the client and the nodes."),
         _ => new UnknownOutcomeException(

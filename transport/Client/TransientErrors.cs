@@ -12,7 +12,7 @@ internal static class TransientErrors
     /// Returns whether the error is transient for a read or a watch. An embedded node that has stopped stays not ready, so a retry loop with no other limit
     /// must check for that.
     /// </summary>
-    public static bool IsTransientForRead(Exception error) => error is DEngineException refusal && IsTransientForRead(refusal.Code);
+    public static bool IsTransientForRead(Exception error) => error is DEngineException rejection && IsTransientForRead(rejection.Code);
 
     /// <summary>Returns whether the error code of an HTTP response is transient for a read or a watch.</summary>
     public static bool IsTransientForRead(string? code) => code is ErrorCodes.NoLeader or ErrorCodes.NotReady or ErrorCodes.Overloaded;

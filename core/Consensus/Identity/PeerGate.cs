@@ -98,16 +98,16 @@ internal sealed class PeerGate(TimeSpan silence)
     /// </summary>
     public bool IsNewFork(NodeId from, in DirectoryStamp sender) =>
         _heard.TryGetValue(from, out PeerInfo? heard) && heard.Stamp.Directory == sender.Directory && !heard.Stamp.Continues(sender.Incarnation)
-        && !(_rejected.TryGetValue(from, out Rejections refusals) && refusals.Sender == sender);
+        && !(_rejected.TryGetValue(from, out Rejections rejections) && rejections.Sender == sender);
 
     /// <summary>Records a rejected frame. Returns true once, when frames with this stamp have been rejected for <paramref name="time"/>.</summary>
     public bool RecordRejection(NodeId from, in DirectoryStamp sender, TimeSpan now, TimeSpan time)
     {
-        ref Rejections refusals = ref CollectionsMarshal.GetValueRefOrAddDefault(_rejected, from, out _);
-        if (refusals.Sender != sender) refusals = new Rejections(sender, now, now, HasTold: false);
-        refusals = refusals with { Latest = now };
-        if (refusals.HasTold || now - refusals.Since < time) return false;
-        refusals = refusals with { HasTold = true };
+        ref Rejections rejections = ref CollectionsMarshal.GetValueRefOrAddDefault(_rejected, from, out _);
+        if (rejections.Sender != sender) rejections = new Rejections(sender, now, now, HasTold: false);
+        rejections = rejections with { Latest = now };
+        if (rejections.HasTold || now - rejections.Since < time) return false;
+        rejections = rejections with { HasTold = true };
         return true;
     }
 
@@ -115,7 +115,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// Whether frames from a stale copy of a peer's data directory have been rejected for a long time, and were still being rejected after
     /// <paramref name="since"/>.
     /// </summary>
-    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections refusals) && refusals.HasTold && refusals.Latest > since;
+    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections rejections) && rejections.HasTold && rejections.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
     public Incarnation IncarnationOf(NodeId peer, NodeIdentity directory) =>

@@ -151,16 +151,16 @@ public sealed class LogWork
 
         long ticket = 0;
         long bytes = 0;
-        bool isRefused = false;
-        while (!isRefused && bytes < _options.WriteBytesMax && _waiting.TryPeek(out PersistBatch? batch))
+        bool isRejected = false;
+        while (!isRejected && bytes < _options.WriteBytesMax && _waiting.TryPeek(out PersistBatch? batch))
         {
             // Read the ticket before the batch is returned to the node.
             long next = batch.Ticket;
-            isRefused = !TryWrite(batch, ref bytes, now);
-            if (isRefused)
+            isRejected = !TryWrite(batch, ref bytes, now);
+            if (isRejected)
             {
                 if (!TryCut(now)) break;
-                isRefused = false;
+                isRejected = false;
                 continue;
             }
 
@@ -168,8 +168,8 @@ public sealed class LogWork
             ticket = next;
         }
 
-        _isRejected = isRefused;
-        if (isRefused) _hasGivenUp |= _isStopping;
+        _isRejected = isRejected;
+        if (isRejected) _hasGivenUp |= _isStopping;
         bool syncs = _flush.MustSyncFirst;
         if (syncs)
         {
@@ -178,7 +178,7 @@ public sealed class LogWork
         }
 
         LookForRoom(now);
-        return new LogStep(ticket, syncs, isRefused);
+        return new LogStep(ticket, syncs, isRejected);
     }
 
     /// <summary>Rereads and verifies the next piece of the log. See <see cref="ILogStorage.Scrub"/>.</summary>

@@ -140,11 +140,11 @@ internal readonly record struct ControlReply(int Version, string Rejection)
 
     public byte[] ToBytes()
     {
-        (int version, string refusal) = this;
+        (int version, string rejection) = this;
         return Fields.Write([], writer =>
         {
             writer.Write(version);
-            writer.Write(refusal);
+            writer.Write(rejection);
         });
     }
 }

@@ -113,7 +113,7 @@ internal sealed class MachineRegistry
     public ControlReply Apply(MachineControl.OfMachine control, in ApplyContext context, List<MachineStep> steps)
     {
         MachineRecord record = RecordOf(control.Name);
-        string refusal = "";
+        string rejection = "";
         switch (control)
         {
             case MachineControl.Report report:
@@ -136,19 +136,19 @@ internal sealed class MachineRegistry
                 if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) record.TakeVersion(edited);
                 break;
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
-                refusal = RejectionOf(skip, record, context.Index);
-                if (refusal.Length > 0) break;
+                rejection = RejectionOf(skip, record, context.Index);
+                if (rejection.Length > 0) break;
                 record.Skipped.RemoveWhere(index => index < record.Comparison.AgreedIndex);
                 record.Skipped.Add(skip.Index);
                 Overrule(record, new MachineStep(StepKind.Skip, context, Subject: skip.Index), steps);
                 break;
             case MachineControl.Adopt adopt:
-                refusal = RejectionOf(adopt, record);
-                if (refusal.Length == 0) Overrule(record, new MachineStep(StepKind.Adopt, context, Subject: adopt.Node.Value), steps);
+                rejection = RejectionOf(adopt, record);
+                if (rejection.Length == 0) Overrule(record, new MachineStep(StepKind.Adopt, context, Subject: adopt.Node.Value), steps);
                 break;
         }
 
-        return new ControlReply(record.Code.Version, refusal);
+        return new ControlReply(record.Code.Version, rejection);
     }
 
     private static void Overrule(MachineRecord record, in MachineStep step, List<MachineStep> steps)
@@ -210,7 +210,7 @@ internal sealed class MachineRegistry
         int version = record.IsUsed ? record.Code.Version : oldest.Version;
         if (oldest.Version > version)
         {
-            if (ChangedDefaultOf(name, record) is { } refusal) return new ControlReply(version, refusal);
+            if (ChangedDefaultOf(name, record) is { } rejection) return new ControlReply(version, rejection);
             record.TakeVersion(oldest);
             KeepDefaults(name, record);
             steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L));

@@ -10,7 +10,7 @@ namespace DEngine.Core.Service;
 internal enum AfterRead : byte
 {
     Answer,
-    Refuse,
+    Reject,
 
     /// <summary>The result may be due to this node's lag, so confirm a linearizable read, and read again.</summary>
     ReadAgain,
@@ -60,7 +60,7 @@ internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark 
     /// never older than the state.
     /// </summary>
     public AfterRead After(StoreResponse? answer, ReadConsistency consistency) =>
-        !IsAllowed ? AfterRead.Refuse
+        !IsAllowed ? AfterRead.Reject
         : answer is { MayBeOutdated: true } or { Access: not null } && consistency != ReadConsistency.Linearizable ? AfterRead.ReadAgain
         : AfterRead.Answer;
 }

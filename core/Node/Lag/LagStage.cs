@@ -18,7 +18,7 @@ internal enum LagStage : byte
     BuildsState,
 
     /// <summary>The leader's state was received completely but could not be used. The leader keeps resending it.</summary>
-    RefusesState,
+    RejectsState,
 
     AppliesEntries,
 }

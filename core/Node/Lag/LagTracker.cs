@@ -55,7 +55,7 @@ internal sealed class LagTracker(RaftNode raft)
     {
         ForgetEarlierLeader();
         (_state, ReceivedBytes, _wasFoundBehind) = (part.Snapshot, part.NextOffset, true);
-        _stateStage = part.Problem is not null || _stateStage == LagStage.RefusesState ? LagStage.RefusesState
+        _stateStage = part.Problem is not null || _stateStage == LagStage.RejectsState ? LagStage.RejectsState
             : part.NextOffset == part.Snapshot.Bytes && !part.IsFull ? LagStage.BuildsState
             : LagStage.ReceivesState;
     }

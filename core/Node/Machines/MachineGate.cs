@@ -37,7 +37,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayPass: replica.Record.IsUsed);
-        if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
+        if ((OfHalt(now) ?? OfMembers(now)) is { } rejection) return rejection;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;

@@ -279,14 +279,14 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Rejection.LeaderCatchingUp;
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
-        if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
+        if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } rejection) return null;
 
         // The command is retried, because the log is about to record the code's new words.
-        if (refusal.Cause == RejectionCause.VersionNotDeclared && _edits.HasNewWords(replica))
-            refusal = new Rejection(CommandStatus.NoLeader, RejectionCause.MachinesUnannounced) { Machine = replica.Name };
+        if (rejection.Cause == RejectionCause.VersionNotDeclared && _edits.HasNewWords(replica))
+            rejection = new Rejection(CommandStatus.NoLeader, RejectionCause.MachinesUnannounced) { Machine = replica.Name };
 
         // A caller learns nothing about a service through a command that it cannot send.
-        return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RejectionOfName(call) ?? refusal : refusal;
+        return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RejectionOfName(call) ?? rejection : rejection;
     }
 
     /// <summary>Whether a command frees space in its state machine, so that it is accepted even if the disk is full (D7).</summary>

@@ -12,24 +12,24 @@ namespace DEngine.Core.Nodes.Machines;
 /// </summary>
 internal static class NewerCode
 {
-    /// <param name="refusal">The rejection by the leader's own code. It is returned unchanged unless newer code explains it.</param>
+    /// <param name="rejection">The rejection by the leader's own code. It is returned unchanged unless newer code explains it.</param>
     /// <param name="command">The rejected command.</param>
     /// <param name="registry">The announcements.</param>
     /// <param name="leader">This node.</param>
-    public static Rejection Explain(Rejection refusal, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
+    public static Rejection Explain(Rejection rejection, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
     {
-        if (refusal.Cause is not (RejectionCause.UnknownService or RejectionCause.UnknownMessage or RejectionCause.UnfitJson or RejectionCause.Unreadable)) return refusal;
-        if (command.Kind == CommandKind.Store || !registry.Announcements.ContainsKey(leader.Value)) return refusal;
+        if (rejection.Cause is not (RejectionCause.UnknownService or RejectionCause.UnknownMessage or RejectionCause.UnfitJson or RejectionCause.Unreadable)) return rejection;
+        if (command.Kind == CommandKind.Store || !registry.Announcements.ContainsKey(leader.Value)) return rejection;
         string name = command.Name;
         MachineCode? own = registry.CodeOf(leader, name);
         foreach ((uint member, Announcement program) in registry.Announcements)
         {
             if (program.Machines.GetValueOrDefault(name) is not { } other || other.Version < own?.Version) continue;
             if (own is null) return new(CommandStatus.Malformed, RejectionCause.MachineMissing) { Machine = name };
-            if (refusal.Cause is RejectionCause.UnfitJson or RejectionCause.Unreadable)
+            if (rejection.Cause is RejectionCause.UnfitJson or RejectionCause.Unreadable)
             {
                 bool readsMore = other.Words.Count == 0 ? other.Version > own.Version : !other.Words.TrueForAll(own.Knows);
-                if (readsMore) return refusal with { Cause = RejectionCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
+                if (readsMore) return rejection with { Cause = RejectionCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
             }
             else if (command.ReadServiceCommand() is ServiceCommand.Call call
                 && Vocabulary.WordOf(call) is var word && other.Knows(Vocabulary.HashOf(word)) && !own.Knows(Vocabulary.HashOf(word)))
@@ -39,6 +39,6 @@ internal static class NewerCode
             }
         }
 
-        return refusal;
+        return rejection;
     }
 }

@@ -85,9 +85,9 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     {
         if (cost is null) return applier.RejectionOf(command);
         Begin(nameof(IStateMachine.CanApply), index: 0, NameOf(cost));
-        Rejection? refusal = applier.RejectionOf(command);
+        Rejection? rejection = applier.RejectionOf(command);
         _checking += End();
-        return refusal;
+        return rejection;
     }
 
     /// <summary>Lets a replica that is catching up take steps for one slice, but no more steps than a pass applies entries.</summary>

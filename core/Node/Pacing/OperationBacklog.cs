@@ -20,9 +20,9 @@ namespace DEngine.Core.Pacing;
 /// <param name="session">Receives each operation when the window has room for it.</param>
 /// <param name="options">The node's limits.</param>
 /// <param name="sweepInterval">How often the waiting operations are checked against the latest costs.</param>
-/// <param name="refuse">Completes an operation that never reached the session.</param>
+/// <param name="reject">Completes an operation that never reached the session.</param>
 internal sealed class OperationBacklog(
-    RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, Rejection> refuse)
+    RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, Rejection> reject)
 {
     /// <summary>The window while a state machine's cost is not known yet, or while other state machines fill the session.</summary>
     private const int InitialWindow = 8;
@@ -83,11 +83,11 @@ internal sealed class OperationBacklog(
         }
         else if (IsFull(command.Length))
         {
-            refuse(token, Rejection.TooManyWrites);
+            reject(token, Rejection.TooManyWrites);
         }
         else if (_leaderSince is not null && IsLate(operation, cost, ahead: lane.WaitingCommands, now))
         {
-            refuse(token, Rejection.SlowMachine(cost.Name));
+            reject(token, Rejection.SlowMachine(cost.Name));
         }
         else
         {
@@ -112,7 +112,7 @@ internal sealed class OperationBacklog(
             for (int left = lane.Waiting.Count; left > 0; left--)
             {
                 Operation operation = Dequeue(lane);
-                if (_canceled.Remove(operation.Token)) refuse(operation.Token, Rejection.NoLeader);
+                if (_canceled.Remove(operation.Token)) reject(operation.Token, Rejection.NoLeader);
                 else Enqueue(lane, operation);
             }
         }
@@ -143,7 +143,7 @@ internal sealed class OperationBacklog(
         ProcessCancellations();
         foreach (Lane lane in _lanes)
         {
-            while (lane.Waiting.Count > 0) refuse(Dequeue(lane).Token, Rejection.NoLeader);
+            while (lane.Waiting.Count > 0) reject(Dequeue(lane).Token, Rejection.NoLeader);
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed class OperationBacklog(
                 Operation operation = Dequeue(lane);
                 if (IsLate(operation, lane.Cost, ahead, now))
                 {
-                    refuse(operation.Token, _leaderSince is null ? Rejection.NoLeader : Rejection.SlowMachine(lane.Cost.Name));
+                    reject(operation.Token, _leaderSince is null ? Rejection.NoLeader : Rejection.SlowMachine(lane.Cost.Name));
                     continue;
                 }
 

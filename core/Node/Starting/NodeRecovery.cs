@@ -77,7 +77,7 @@ public sealed record NodeRecovery
     public NodeStart Begin(NodeId id, Membership members, NodeOptions options, IStateMachine stateMachine, in DirectoryStamp directory)
     {
         FeatureLevel needed = (Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Stamp.Level).Append(Level).Max();
-        if (needed > options.Raft.KnownLevel) throw new InvalidDataException(needed.Refusal("The data directory", options.Raft.KnownLevel));
+        if (needed > options.Raft.KnownLevel) throw new InvalidDataException(needed.UnsupportedMessage("The data directory", options.Raft.KnownLevel));
         return new(
             id, members, options, HardState, Log, stateMachine, Snapshot, Restore, Storage.Recovery, Storage.Pieces, Storage.MayBeFilled,
             directory with { History = History }, Storage.Committed)

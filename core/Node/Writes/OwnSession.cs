@@ -31,10 +31,10 @@ internal sealed class OwnSession : ISessionPort
     private TimeSpan _now;
 
     public OwnSession(
-        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RejectionCounter refusals, SubmitWrite submit,
+        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RejectionCounter rejections, SubmitWrite submit,
         NodeOptions options, ulong seed)
     {
-        (_raft, _condition, _access, _timer, _replies, _rejections, _submit) = (raft, condition, access, timer, replies, refusals, submit);
+        (_raft, _condition, _access, _timer, _replies, _rejections, _submit) = (raft, condition, access, timer, replies, rejections, submit);
         _session = new SessionClient(options.OwnSession, this, seed) { IsFenceOpen = raft.LeadsIn };
         _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Reject);
     }
@@ -89,10 +89,10 @@ internal sealed class OwnSession : ISessionPort
         _replies.OnOperationResult(operation, outcome, reply);
     }
 
-    private void Reject(ulong token, Rejection refusal)
+    private void Reject(ulong token, Rejection rejection)
     {
-        bool isOverloaded = refusal.Status == CommandStatus.Overloaded;
+        bool isOverloaded = rejection.Status == CommandStatus.Overloaded;
         if (isOverloaded) _rejections.Add(CommandStatus.Overloaded, _now);
-        _replies.OnOperationResult(token, isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, refusal.At(_raft.Id).Encode());
+        _replies.OnOperationResult(token, isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, rejection.At(_raft.Id).Encode());
     }
 }

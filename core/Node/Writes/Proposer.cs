@@ -135,10 +135,10 @@ internal sealed class Proposer(
 
     private void CarryOut(in Write write, in WriteCheckResult verdict, TimeSpan now)
     {
-        if (verdict.Rejection is { } refusal)
+        if (verdict.Rejection is { } rejection)
         {
             ledger.Remove(write.Bytes);
-            Reject(write, refusal, now);
+            Reject(write, rejection, now);
             return;
         }
 
@@ -167,10 +167,10 @@ internal sealed class Proposer(
     /// Rejects a write. A forwarded frame may arrive twice, so its rejection is certain only if this is the first copy and later copies are barred from the log
     /// (X4).
     /// </summary>
-    private void Reject(in Write write, Rejection refusal, TimeSpan now)
+    private void Reject(in Write write, Rejection rejection, TimeSpan now)
     {
         ReplyTarget target = write.Target;
         if (write.IsForwarded && !(raft.LeadsIn(write.Term) && copies.TryBarFirst(target.Peer, target.Id, write.Term))) answers.RespondUnknown(target, now);
-        else answers.Reject(target, refusal, now);
+        else answers.Reject(target, rejection, now);
     }
 }

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>Routes the response to a write: to a client, to the follower that forwarded it, or to the node's own session.</summary>
-internal sealed class WriteResponder(RaftNode raft, IReplySink replies, MessageSender sender, OwnSession ownSession, RejectionCounter refusals)
+internal sealed class WriteResponder(RaftNode raft, IReplySink replies, MessageSender sender, OwnSession ownSession, RejectionCounter rejections)
 {
     public void Respond(ReplyTarget target, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
     {
@@ -34,19 +34,19 @@ internal sealed class WriteResponder(RaftNode raft, IReplySink replies, MessageS
     public void RespondUnknown(ReplyTarget target, TimeSpan now) => Respond(target, CommandStatus.Unknown, default, now);
 
     /// <summary>Rejects a write that certainly was not applied, for a reason that lies with the node, and counts the rejection.</summary>
-    public void Reject(ReplyTarget target, Rejection refusal, TimeSpan now)
+    public void Reject(ReplyTarget target, Rejection rejection, TimeSpan now)
     {
-        refusals.Add(refusal.Status, now);
-        Explain(target, refusal, now);
+        rejections.Add(rejection.Status, now);
+        Explain(target, rejection, now);
     }
 
     /// <summary>
     /// Rejects a write without counting the rejection, which is meant for a caller's own error. A release before 0.5 gets the status without the cause.
     /// </summary>
-    public void Explain(ReplyTarget target, Rejection refusal, TimeSpan now)
+    public void Explain(ReplyTarget target, Rejection rejection, TimeSpan now)
     {
-        ReadOnlySpan<byte> reply = refusal.At(raft.Id).Encode();
+        ReadOnlySpan<byte> reply = rejection.At(raft.Id).Encode();
         bool knowsCauses = raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : raft.Id);
-        Respond(target, refusal.Status, knowsCauses ? reply : RejectionCodec.ForLegacyRelease(refusal.Status, reply), now);
+        Respond(target, rejection.Status, knowsCauses ? reply : RejectionCodec.ForLegacyRelease(rejection.Status, reply), now);
     }
 }

@@ -13,17 +13,17 @@ public sealed partial class SessionClient
     /// rejection applies to only one attempt. Every other attempt in flight waits for its own response, because it may have been applied before the session
     /// expired.
     /// </summary>
-    private void OnSessionExpired(Operation refused)
+    private void OnSessionExpired(Operation rejected)
     {
-        if (IsOrphan(refused))
+        if (IsOrphan(rejected))
         {
-            _orphans.Remove(refused);
-            Settle(refused);
+            _orphans.Remove(rejected);
+            Settle(rejected);
             Advance();
             return;
         }
 
-        Invariant.Holds(_bySequence.Find(refused.Sequence) == refused, "a session rejects only its own operations");
+        Invariant.Holds(_bySequence.Find(rejected.Sequence) == rejected, "a session rejects only its own operations");
         _sessionId = 0;
         _sessionsInVain = _sessionIsOfUse ? 0 : _sessionsInVain + 1;
         _sessionIsOfUse = false;

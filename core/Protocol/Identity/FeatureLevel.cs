@@ -74,9 +74,9 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
 
     /// <summary>Returns an error message that says which version of DEngine is required to read data of this level.</summary>
     /// <param name="what">The subject of the message, such as <c>The log</c>.</param>
-    public string Refusal(string what) => Refusal(what, Newest);
+    public string Refusal(string what) => UnsupportedMessage(what, Newest);
 
-    internal string Refusal(string what, FeatureLevel known) =>
+    internal string UnsupportedMessage(string what, FeatureLevel known) =>
         $"{what} requires feature level {this}, but this version supports only up to {known}. Nothing was changed. Install DEngine {this} or later.";
 
     /// <inheritdoc/>

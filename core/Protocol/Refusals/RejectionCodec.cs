@@ -24,17 +24,17 @@ internal static class RejectionCodec
 
     private static ReadOnlySpan<byte> DeletionWord => "deletion"u8;
 
-    public static byte[] Encode(this Rejection refusal)
+    public static byte[] Encode(this Rejection rejection)
     {
-        (byte[] machine, byte[] subject) = (BytesOf(refusal.Machine), BytesOf(refusal.Subject));
+        (byte[] machine, byte[] subject) = (BytesOf(rejection.Machine), BytesOf(rejection.Subject));
         Span<byte> bytes = stackalloc byte[2 + (5 * TaggedFields.HeaderBytes) + (3 * sizeof(long)) + machine.Length + subject.Length];
         var body = new BodyWriter(bytes);
-        body.Byte(Mark).Byte((byte)refusal.Cause);
-        Write(ref body, NodeTag, refusal.Node.Value);
+        body.Byte(Mark).Byte((byte)rejection.Cause);
+        Write(ref body, NodeTag, rejection.Node.Value);
         if (machine.Length > 0) TaggedFields.Write(ref body, MachineTag, machine);
         if (subject.Length > 0) TaggedFields.Write(ref body, SubjectTag, subject);
-        Write(ref body, AmountTag, refusal.Amount);
-        Write(ref body, LimitTag, refusal.Limit);
+        Write(ref body, AmountTag, rejection.Amount);
+        Write(ref body, LimitTag, rejection.Limit);
         return bytes[..^body.Remaining].ToArray();
     }
 
@@ -80,21 +80,21 @@ internal static class RejectionCodec
 
     private static Rejection Read(CommandStatus status, ReadOnlySpan<byte> reply)
     {
-        var refusal = new Rejection(status, CauseIn(status, reply)) { IsStated = IsStated(status, reply) };
-        for (var fields = new TaggedFields(refusal.IsStated ? reply[2..] : default); fields.TryNext(out byte tag, out ReadOnlySpan<byte> value);)
+        var rejection = new Rejection(status, CauseIn(status, reply)) { IsStated = IsStated(status, reply) };
+        for (var fields = new TaggedFields(rejection.IsStated ? reply[2..] : default); fields.TryNext(out byte tag, out ReadOnlySpan<byte> value);)
         {
-            refusal = tag switch
+            rejection = tag switch
             {
-                NodeTag => refusal with { Node = new NodeId((uint)NumberIn(value)) },
-                MachineTag => refusal with { Machine = Encoding.UTF8.GetString(value) },
-                SubjectTag => refusal with { Subject = Encoding.UTF8.GetString(value) },
-                AmountTag => refusal with { Amount = NumberIn(value) },
-                LimitTag => refusal with { Limit = NumberIn(value) },
-                _ => refusal,
+                NodeTag => rejection with { Node = new NodeId((uint)NumberIn(value)) },
+                MachineTag => rejection with { Machine = Encoding.UTF8.GetString(value) },
+                SubjectTag => rejection with { Subject = Encoding.UTF8.GetString(value) },
+                AmountTag => rejection with { Amount = NumberIn(value) },
+                LimitTag => rejection with { Limit = NumberIn(value) },
+                _ => rejection,
             };
         }
 
-        return refusal;
+        return rejection;
     }
 
     private static byte[] BytesOf(string text) => text.Length == 0 ? [] : Encoding.UTF8.GetBytes(text, 0, Math.Min(text.Length, TextLengthMax));

@@ -67,7 +67,7 @@ internal static class QueryReader
     {
         var steps = new TxnSteps(transaction, root.Tree, root.Values);
         if (steps.IsTooLarge) return Begin(root, StoreStatus.TooManyKeys);
-        if (RejectionOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
+        if (RejectionOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } rejection) return rejection;
         var reply = new StoreReply(StoreStatus.Ok, steps.Succeeded, root.AppliedIndex, root.StoreRevision, [.. steps.Numbers]);
         return ReadPages(root, new TxnOutcome(transaction, reply).Reads, memory) with { Reply = reply };
     }

@@ -40,15 +40,15 @@ internal sealed class TimeSearch
     {
         TimeResponse found = Look(dateMs);
         return found.Verdict == TimeResultKind.Exact ? found
-            : found with { EarlierMs = Nearest(found, static refusal => refusal.EarlierMs), LaterMs = Nearest(found, static refusal => refusal.LaterMs) };
+            : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs = Nearest(found, static rejection => rejection.LaterMs) };
     }
 
-    private long Nearest(TimeResponse refusal, Func<TimeResponse, long> beyond)
+    private long Nearest(TimeResponse rejection, Func<TimeResponse, long> beyond)
     {
-        for (int obstacles = 0; obstacles < ObstaclesMax && beyond(refusal) is not 0 and var dateMs; obstacles++)
+        for (int obstacles = 0; obstacles < ObstaclesMax && beyond(rejection) is not 0 and var dateMs; obstacles++)
         {
-            refusal = Look(dateMs);
-            if (refusal.Verdict == TimeResultKind.Exact) return dateMs;
+            rejection = Look(dateMs);
+            if (rejection.Verdict == TimeResultKind.Exact) return dateMs;
         }
 
         return 0;

@@ -19,7 +19,7 @@ internal sealed partial class StoreEngine
         _ = steps.KeptValues();
         Work += steps.Work;
         if (steps.IsTooLarge) return Rejected(StoreStatus.TooManyKeys);
-        if ((RejectionOf(steps.Operations) ?? RejectionByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
+        if ((RejectionOf(steps.Operations) ?? RejectionByQuota(steps.Operations, deletions)) is { } rejection) return rejection;
 
         for (int step = 0; step < steps.Operations.Count; step++)
         {
@@ -42,7 +42,7 @@ internal sealed partial class StoreEngine
         int attached = 0;
         foreach (TxnOperation operation in operations)
         {
-            if (operation is GetOperation get && RejectionOfRevision(get.Options.Revision) is { } refusal) return refusal;
+            if (operation is GetOperation get && RejectionOfRevision(get.Options.Revision) is { } rejection) return rejection;
             if (operation is not PutOperation { Options: var options } put) continue;
             if ((options.KeepValue || options.KeepLease) && Keys.Live.Find(put.Key.Span) is null) return Rejected(StoreStatus.KeyNotFound);
             if (options.Lease == 0) continue;

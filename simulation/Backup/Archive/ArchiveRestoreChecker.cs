@@ -92,7 +92,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         {
             JudgeLastPoint();
         }
-        catch (InvalidDataException refusal) when (archive.Files.RemoveCorruptedFiles(refusal.Message))
+        catch (InvalidDataException rejection) when (archive.Files.RemoveCorruptedFiles(rejection.Message))
         {
             JudgeLastPointAsOperator();
         }

@@ -42,9 +42,9 @@ internal sealed class MemoryArchive : IArchive
     }
 
     /// <summary>Removes corrupted files, as an operator does when a failed restore names one.</summary>
-    /// <param name="refusal">The restore's error message, to remove only the files that it names, or null to remove all corrupted files.</param>
+    /// <param name="rejection">The restore's error message, to remove only the files that it names, or null to remove all corrupted files.</param>
     /// <returns>True if any file was removed.</returns>
-    public bool RemoveCorruptedFiles(string? refusal = null) => _damaged.RemoveWhere(name => refusal?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
+    public bool RemoveCorruptedFiles(string? rejection = null) => _damaged.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [

@@ -107,9 +107,9 @@ internal sealed class SimulatedArchive
         {
             task.Do(Files, _plan.Node.Limits);
         }
-        catch (IOException refusal)
+        catch (IOException rejection)
         {
-            task.Fail(refusal.Message);
+            task.Fail(rejection.Message);
         }
 
         (Files.Unlisted, Files.OnWrite, Files.OnRead) = ([], null, null);

@@ -100,8 +100,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (answer.Status == OrderStatus.Busy && mayAwaitVoter) return null;
 
         bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
-        bool isRefused = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
-        if (told.Exists(happened => happened is JoinFailed) != isRefused) return "and does not report correctly whether a join has failed";
+        bool isRejected = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
+        if (told.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
         if (_probe.Target != (isOfOther && answer.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
         return IsTrue(order, answer, served, now) ? null : "which is incorrect";

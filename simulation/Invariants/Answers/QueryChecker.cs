@@ -93,7 +93,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         bool succeeded = run.Run(query is StoreQuery.Ranges ranges
             ? Txn.Do(ranges.Queries.Select(range => Txn.Get(range.Keys, range.Options)))
             : ((StoreQuery.Evaluate)query).Transaction);
-        return run.Rejection is { } refusal ? $"{refusal.Status}" : query is StoreQuery.Ranges ? Join(run.Pages) : $"{succeeded} {Join(run.Responses)}";
+        return run.Rejection is { } rejection ? $"{rejection.Status}" : query is StoreQuery.Ranges ? Join(run.Pages) : $"{succeeded} {Join(run.Responses)}";
     }
 
     private void Compare(long index, string shown, string expected)

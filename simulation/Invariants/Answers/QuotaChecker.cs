@@ -50,27 +50,27 @@ internal static class QuotaChecker
             ", ", limits.Select(limit => $"{limit}").Concat(owners.Select(owner => $"'{owner.Key}' owns {owner.Value}")).Order(StringComparer.Ordinal));
     }
 
-    /// <param name="refusal">The rejection, which is due to a quota or to an owner's share.</param>
+    /// <param name="rejection">The rejection, which is due to a quota or to an owner's share.</param>
     /// <param name="command">The rejected command.</param>
     /// <param name="committed">Every state that was ever committed.</param>
-    public static void OnRejected(Rejection refusal, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
+    public static void OnRejected(Rejection rejection, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
     {
         _ = CallerMark.Take(ref command);
         (long keys, long bytes) = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
             ? simple.Operation == KeyValueOperation.Delete ? (0, 0) : (1, simple.Key.Length + simple.Value.Length)
             : StoreCommand.TryRead(command) is StoreCommand.Transact transact ? MostOf(transact.Transaction) : (0, 0);
         long leases = StoreCommand.TryRead(command) is StoreCommand.Grant ? 1 : 0;
-        if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is rejected with {refusal.Cause}");
-        (string resource, long most) = refusal.Cause switch
+        if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is rejected with {rejection.Cause}");
+        (string resource, long most) = rejection.Cause switch
         {
             RejectionCause.LeaseQuota => (ModelLimit.Leases, leases),
             RejectionCause.KeysQuota => (ModelLimit.Keys, keys),
             RejectionCause.BytesQuota => (ModelLimit.Bytes, bytes),
             _ => ("", 0),
         };
-        bool isTrue = resource.Length == 0 || (refusal.Amount + most > refusal.Limit && committed.Any(state => state.Limits.Exists(limit =>
-            (limit.Name, limit.Resource, limit.Most) == (refusal.Subject, resource, refusal.Limit) && limit.UseIn(state) == refusal.Amount)));
-        if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {refusal}, which no committed state justifies");
+        bool isTrue = resource.Length == 0 || (rejection.Amount + most > rejection.Limit && committed.Any(state => state.Limits.Exists(limit =>
+            (limit.Name, limit.Resource, limit.Most) == (rejection.Subject, resource, rejection.Limit) && limit.UseIn(state) == rejection.Amount)));
+        if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {rejection}, which no committed state justifies");
     }
 
     private static (long Keys, long Bytes) MostOf(TxnOperation operation)

@@ -18,13 +18,13 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
 
     /// <param name="heard">A frame that the node has processed.</param>
     /// <param name="stance">The node's state before the frame.</param>
-    /// <param name="isRefused">Whether the node has reported that it rejects the frame.</param>
+    /// <param name="isRejected">Whether the node has reported that it rejects the frame.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnFrame(in ReceivedFrame heard, in RoleState stance, bool isRefused, TimeSpan now)
+    public void OnFrame(in ReceivedFrame heard, in RoleState stance, bool isRejected, TimeSpan now)
     {
         if (heard.Term > raft.Term && heard.IsValid && TellsTerm(heard, stance, now))
             throw new ViolationException($"TERM {raft.Id} learns of term {heard.Term} from a {heard.Kind} of {heard.From}, but stays in {raft.Term}");
-        if (heard.IsOfLeader && Held != _before && (isRefused || heard.Term < stance.Term || raft.IsAbandoned))
+        if (heard.IsOfLeader && Held != _before && (isRejected || heard.Term < stance.Term || raft.IsAbandoned))
             throw new ViolationException($"TERM {raft.Id} acts on a {heard.Kind} from {heard.From}, which it has no reason to obey");
     }
 

@@ -102,13 +102,13 @@ internal sealed class NodeBehaviorChecker
         Member known = _raft.Membership.FindOrDefault(from);
         _isExpected = _raft.History.IsRelatedTo(sender.History)
             && (known.Identity.IsNone || (known.Identity == sender.Directory && sender.Continues(known.Incarnation)));
-        bool isRefusal = heard.Kind switch
+        bool isRejection = heard.Kind switch
         {
             MessageKind.ReadIndexResponse => heard.As<ReadIndexResponse>().Index < 0,
             MessageKind.ForwardedResult => heard.As<ForwardedResult>().Status != CommandStatus.Applied,
             _ => false,
         };
-        if (isRefusal) Requests.OnDisruption();
+        if (isRejection) Requests.OnDisruption();
     }
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
@@ -126,10 +126,10 @@ internal sealed class NodeBehaviorChecker
         if (before.IsStillLeader(_raft)) _peers.OnFrame(heard, _now);
         if (heard.Kind == MessageKind.RecoveryNotice) OnNotice(heard);
         Advance();
-        bool isRefused = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
+        bool isRejected = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
         bool isPutOff = heard.Kind == MessageKind.AppendRequest && _node.PausesAppends;
-        if (heard.IsValid && !isRefused && !isPutOff) _replies.OnFrame(heard, before, vote);
-        _follower.OnFrame(heard, before, isRefused, _now);
+        if (heard.IsValid && !isRejected && !isPutOff) _replies.OnFrame(heard, before, vote);
+        _follower.OnFrame(heard, before, isRejected, _now);
         for (int i = _eventsBefore; i < _raft.Effects.Events.Count; i++)
         {
             if (_raft.Effects.Events[i] is RecoveryEvent concluded) _notices.OnConcluded(concluded);

@@ -31,7 +31,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 
         if ((told.Candidate, told.Term, told.IsPreVote) != (heard.From, heard.Term, isPreVote))
             throw new ViolationException($"TOLD {raft.Id} reports {told} for a {heard.Kind} of {heard.From} for term {heard.Term}");
-        if (told.Refusal is not { } refusal)
+        if (told.Refusal is not { } rejection)
         {
             bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
             if (disturbs || heard.Term < before.Term || last < raft.Log.Last || !raft.Counts)
@@ -45,7 +45,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         // A node that is waiting for its disk could not yet vote in a later term.
         hasReason |= isPreVote && heard.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
         if (!hasReason)
-            throw new ViolationException($"WAIT {raft.Id} rejects the {heard.Kind} of {heard.From} for term {heard.Term} without a valid reason: '{refusal}'");
+            throw new ViolationException($"WAIT {raft.Id} rejects the {heard.Kind} of {heard.From} for term {heard.Term} without a valid reason: '{rejection}'");
     }
 
     private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame heard)

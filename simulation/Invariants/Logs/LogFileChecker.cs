@@ -37,10 +37,10 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
 
     private bool IsAtEase => !_hasRejected && disk.CapacityBytes == long.MaxValue;
 
-    public void Before(in DiskOperation operation, bool isRefused)
+    public void Before(in DiskOperation operation, bool isRejected)
     {
         bool isCopy = operation.File == VoteCopy.File;
-        if (isRefused)
+        if (isRejected)
         {
             _mayHaveLeftovers |= ++_rejections > 1 || operation.Kind != DiskOperationKind.Write;
             (_rejected, _hasRejected) = (operation, true);

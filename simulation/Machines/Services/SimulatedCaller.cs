@@ -95,7 +95,7 @@ internal sealed class SimulatedCaller
         if (_checker.Term != _node.Node.Raft.Term || _queuesTenure != (_tenure?.Count ?? 0)) BeginTenure();
         foreach (CallType type in Types)
         {
-            while (type.Queue!.NextOffer(Now) is { } refused) Offer(type, refused);
+            while (type.Queue!.NextOffer(Now) is { } rejected) Offer(type, rejected);
             while (_world.Machine!.MayRunTimersAndCalls && type.Queue.Next(Now) is { } tried) Begin(type, tried);
             if (HasSlotForRetry(type.Queue)) _checker.OnFreeSlot(type.Name, Now, _limits.Of(StepLimit.DownFailures, DownFailures), NeedsRetry);
         }
@@ -158,9 +158,9 @@ internal sealed class SimulatedCaller
         if (attempt.Arrives && _random.Chance(0.7)) Ask(attempt);
     }
 
-    private void Offer(CallType type, TriedCall refused)
+    private void Offer(CallType type, TriedCall rejected)
     {
-        var offer = new Attempt(type, type.Queue!, _checker, refused);
+        var offer = new Attempt(type, type.Queue!, _checker, rejected);
         _attempts.Add(offer);
         Propose(offer);
         _world.Contents.Add(Quantity.OfferedOutcomes);

@@ -99,9 +99,9 @@ internal sealed class DiskFaults : IDiskFaults
     /// <summary>Returns whether a write has been rejected for lack of space since the last call.</summary>
     public bool TakeWriteRejection()
     {
-        bool hasRefused = _hasRejected;
+        bool hasRejected = _hasRejected;
         _hasRejected = false;
-        return hasRefused;
+        return hasRejected;
     }
 
     public DiskFault Before(in DiskOperation operation)
@@ -111,7 +111,7 @@ internal sealed class DiskFaults : IDiskFaults
         Reads.Before(operation);
         Cuts?.Before(operation);
         if (fault.Kind != DiskFaultKind.Full) Spares?.Before(operation);
-        Files?.Before(operation, isRefused: fault.Kind == DiskFaultKind.Full);
+        Files?.Before(operation, isRejected: fault.Kind == DiskFaultKind.Full);
         return fault;
     }
 

@@ -89,7 +89,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
             _readsUntil = world.Queue.Now + (plan.Disk.ReadLatency * node.Faults.Reads.Count);
             IsSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
             if (result is SnapshotResult.Received received && received.Snapshot == Incoming) Incoming = default;
-            if (result is SnapshotResult.NotAgreed refused && refused.Snapshot == Incoming) Incoming = default;
+            if (result is SnapshotResult.NotAgreed rejected && rejected.Snapshot == Incoming) Incoming = default;
             if (result is not null) Announce(result);
             BeginStep();
             return result;

@@ -415,8 +415,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _unansweredOfHost.Remove(token);
 
         // A single node rejects a write that needs a value which it has just failed to read.
-        bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
-        _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+        bool mayReject = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
+        _conduct!.Requests.OnAnswered(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
         bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
@@ -525,8 +525,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;
-            case RefusedWord refused:
-                _world.OnRejected(this, refused);
+            case RefusedWord rejected:
+                _world.OnRejected(this, rejected);
                 break;
             case StateDiffers { Other: var other } when !_world.IsLiar(other):
                 // A node that received a forged digest may suspect its own state until it has asked the other nodes.

@@ -102,7 +102,7 @@ internal sealed class Salvage
         {
             return save();
         }
-        catch (IOException refusal) when (!_isWriting && refusal is StorageDamagedException or ForeignStorageException)
+        catch (IOException rejection) when (!_isWriting && rejection is StorageDamagedException or ForeignStorageException)
         {
             _attempt = Attempt.WithoutLog;
             _ = save();

@@ -30,16 +30,16 @@ public sealed class FirstCommandTests
         node.Elect();
         for (uint member = 2; member <= 3; member++) Announce(member, starts: 1, set);
         for (int round = 0; round < 3; round++) node.Acknowledge(2, 3);
-        Assert.Null(RefusalOfCommand());
+        Assert.Null(RejectionOfCommand());
 
         Announce(3, starts: 2, restarted);
         node.Settle();
-        Assert.Equal(cause, RefusalOfCommand()?.Cause.ToString());
+        Assert.Equal(cause, RejectionOfCommand()?.Cause.ToString());
 
         void Announce(uint member, uint starts, StateMachineSet program) => node.Node.SubmitCommand(
             (10 * member) + starts, EntryKind.Command, CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.LocalMachines)).ToBytes()).Fill(0, 0, 0), node.Now);
 
-        Rejection? RefusalOfCommand() => node.Node.Machines!.RejectionOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
+        Rejection? RejectionOfCommand() => node.Node.Machines!.RejectionOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
     }
 
     private sealed class Sum(int version) : JsonStateMachine<int, int, int>(0, version)

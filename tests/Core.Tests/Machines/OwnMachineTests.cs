@@ -61,16 +61,16 @@ public sealed class OwnMachineTests : IStateMachineObserver
     [Fact]
     public void A_state_that_would_not_survive_a_snapshot_is_rejected_with_the_cause()
     {
-        static void Refused<T>(T state, string why) =>
+        static void AssertRejected<T>(T state, string why) =>
             Assert.Contains(why, Assert.Throws<NotSupportedException>(() => new Holder<T>(state)).Message, StringComparison.Ordinal);
 
-        Refused((1, new List<int>()), "state.Item2 may change in place");
-        Refused(ImmutableDictionary<string, int>.Empty, "no fixed order");
-        Refused(ImmutableList.Create(new Settable()), "state[].Count may change in place");
-        Refused(new Hidden(), "state.Count would be missing");
-        Refused(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "loses its comparer");
-        Refused(ImmutableSortedDictionary<(int, int), int>.Empty, "keys that JSON cannot write");
-        Refused(ImmutableList.Create<Single>(new Pair(1, 2)), "state[] is a Pair and comes back as a Single");
+        AssertRejected((1, new List<int>()), "state.Item2 may change in place");
+        AssertRejected(ImmutableDictionary<string, int>.Empty, "no fixed order");
+        AssertRejected(ImmutableList.Create(new Settable()), "state[].Count may change in place");
+        AssertRejected(new Hidden(), "state.Count would be missing");
+        AssertRejected(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "loses its comparer");
+        AssertRejected(ImmutableSortedDictionary<(int, int), int>.Empty, "keys that JSON cannot write");
+        AssertRejected(ImmutableList.Create<Single>(new Pair(1, 2)), "state[] is a Pair and comes back as a Single");
     }
 
     [Fact]

@@ -20,26 +20,26 @@ public sealed class SavableStateTests
     [Fact]
     public void A_command_that_would_make_the_state_unsavable_is_rejected_with_the_path_and_the_fix()
     {
-        Refused(Chain(300), "state[].Value.Before.Before", "is nested more than 256 deep. Keep a history in an ImmutableList");
-        Refused(Local, "state[].Value is a DateTime of kind Local");
-        Refused<DateTime?>(Local, "state[].Value is a DateTime of kind Local");
-        Refused((Colour)7, "does not survive JSON");
-        Refused(default(JsonElement), "does not survive JSON");
-        Refused(JsonElement.Parse(new string('[', 255) + new string(']', 255), new JsonDocumentOptions { MaxDepth = 300 }), "is nested more than 256 deep");
-        Refused(default(ImmutableArray<int>), "state[].Value is an ImmutableArray that was never set");
-        Refused<Payment>(new Cash(1), "state[].Value is a Cash");
-        Refused(ImmutableList.Create<Payment>(new Cash(1)), "state[].Value[] is a Cash. Put [JsonDerivedType(typeof(Cash), \"a-name\")] on Payment");
-        Refused(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
-        Refused(ImmutableSortedSet.Create<int>(Comparer<int>.Create((one, other) => other - one)), "state[].Value loses its comparer");
-        Refused(ImmutableSortedDictionary.Create<int, string>(null, StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
-        Refused(ImmutableSortedDictionary<double, int>.Empty.Add(double.NaN, 1), "has a key that is NaN or infinite");
-        Refused(ImmutableSortedDictionary<DateTime, int>.Empty.Add(Local, 1), "state[].Value[] is a DateTime of kind Local");
-        Refused(ImmutableSortedDictionary<Colour, int>.Empty.Add((Colour)7, 1), "does not survive JSON");
-        Refused(new Mean(1, 0), "divide by zero");
-        Refused(new Trimmed("a") with { Name = " a" }, "state[].Value.Name comes back with another value");
-        Refused(new Team("a", ["ada"]) with { Name = " a" }, "state[].Value.Name would be changed by the constructor of Team");
-        Refused(new Team("a", ["ada"]) with { Members = [] }, "is refused by the constructor of Team", "A team has members", "raise the version first");
-        Refused(new Ring(), "is nested more than 256 deep");
+        AssertRejected(Chain(300), "state[].Value.Before.Before", "is nested more than 256 deep. Keep a history in an ImmutableList");
+        AssertRejected(Local, "state[].Value is a DateTime of kind Local");
+        AssertRejected<DateTime?>(Local, "state[].Value is a DateTime of kind Local");
+        AssertRejected((Colour)7, "does not survive JSON");
+        AssertRejected(default(JsonElement), "does not survive JSON");
+        AssertRejected(JsonElement.Parse(new string('[', 255) + new string(']', 255), new JsonDocumentOptions { MaxDepth = 300 }), "is nested more than 256 deep");
+        AssertRejected(default(ImmutableArray<int>), "state[].Value is an ImmutableArray that was never set");
+        AssertRejected<Payment>(new Cash(1), "state[].Value is a Cash");
+        AssertRejected(ImmutableList.Create<Payment>(new Cash(1)), "state[].Value[] is a Cash. Put [JsonDerivedType(typeof(Cash), \"a-name\")] on Payment");
+        AssertRejected(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
+        AssertRejected(ImmutableSortedSet.Create<int>(Comparer<int>.Create((one, other) => other - one)), "state[].Value loses its comparer");
+        AssertRejected(ImmutableSortedDictionary.Create<int, string>(null, StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
+        AssertRejected(ImmutableSortedDictionary<double, int>.Empty.Add(double.NaN, 1), "has a key that is NaN or infinite");
+        AssertRejected(ImmutableSortedDictionary<DateTime, int>.Empty.Add(Local, 1), "state[].Value[] is a DateTime of kind Local");
+        AssertRejected(ImmutableSortedDictionary<Colour, int>.Empty.Add((Colour)7, 1), "does not survive JSON");
+        AssertRejected(new Mean(1, 0), "divide by zero");
+        AssertRejected(new Trimmed("a") with { Name = " a" }, "state[].Value.Name comes back with another value");
+        AssertRejected(new Team("a", ["ada"]) with { Name = " a" }, "state[].Value.Name would be changed by the constructor of Team");
+        AssertRejected(new Team("a", ["ada"]) with { Members = [] }, "is refused by the constructor of Team", "A team has members", "raise the version first");
+        AssertRejected(new Ring(), "is nested more than 256 deep");
     }
 
     [Fact]
@@ -257,17 +257,17 @@ public sealed class SavableStateTests
 
     private static Entry Chain(int length) => Enumerable.Range(1, length - 1).Aggregate(new Entry("", null), (before, _) => new Entry("", before));
 
-    private static void Refused<T>(T value, params string[] words)
+    private static void AssertRejected<T>(T value, params string[] words)
     {
         var service = new ChangingService<ImmutableList<Box<T>>>([]);
-        string? refusal = service.Apply(state => state.Add(new(value)));
-        Assert.All(words, word => Assert.Contains(word, refusal, StringComparison.Ordinal));
+        string? rejection = service.Apply(state => state.Add(new(value)));
+        Assert.All(words, word => Assert.Contains(word, rejection, StringComparison.Ordinal));
         Assert.Equal((0, 0, 0), (service.State.Count, service.Core.Published.Events.Events.Count, service.Warnings.Count));
 
         // Below level 0.5 the command is still accepted, which shows that the rejection is needed.
         service.Level = FeatureLevel.Fourth;
         Assert.Null(service.Apply(state => state.Add(new(value))));
-        Assert.False(service.CanBeSaved(), refusal);
+        Assert.False(service.CanBeSaved(), rejection);
     }
 
     private static void Accepted<T>(T value)

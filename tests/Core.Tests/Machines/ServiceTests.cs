@@ -115,8 +115,8 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public void A_caller_does_not_send_a_derived_object_as_its_base()
     {
-        var refused = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.CreateCallerOptions(null)));
-        Assert.Contains("[JsonDerivedType(typeof(Card)", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.CreateCallerOptions(null)));
+        Assert.Contains("[JsonDerivedType(typeof(Card)", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]

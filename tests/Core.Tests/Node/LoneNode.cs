@@ -100,12 +100,12 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
     public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Reads.Add((token, status));
 
     /// <summary>The errors of rejected frames. If it is null, a rejected frame fails the test.</summary>
-    public List<DecodeError>? Refused { get; init; }
+    public List<DecodeError>? Rejected { get; init; }
 
     public void OnEvent(NodeEvent happened)
     {
         if (happened is not UndecodableFrame { Reason: var reason }) return;
-        if (Refused is null) Assert.Fail($"undecodable: {reason}");
-        Refused.Add(reason);
+        if (Rejected is null) Assert.Fail($"undecodable: {reason}");
+        Rejected.Add(reason);
     }
 }

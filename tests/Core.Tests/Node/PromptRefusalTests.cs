@@ -8,7 +8,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Tests.Nodes;
 
 /// <summary>If waiting would not help, a write is rejected immediately with a definite outcome, so that another node can be tried.</summary>
-public sealed class PromptRefusalTests
+public sealed class ImmediateRejectionTests
 {
     private readonly AddressedCluster _cluster = new(3);
 
@@ -18,7 +18,7 @@ public sealed class PromptRefusalTests
         AddressedCluster.Host witness = _cluster.StartLearner(4, MemberAttributes.Witness);
         _cluster.Run(seconds: 5);
         Assert.False(witness.Raft.IsOutside);
-        AssertRefusesOperation(witness);
+        AssertRejectsOperation(witness);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class PromptRefusalTests
         Node follower = _cluster[2].Node;
         _cluster.Deliver(1, 2, new DigestNotice(follower.Raft.Term, follower.AppliedIndex, follower.Digest ^ 1, ByMajority: false));
         Assert.True(follower.DoubtIndex > 0);
-        AssertRefusesOperation(_cluster[2]);
+        AssertRejectsOperation(_cluster[2]);
     }
 
     [Theory]
@@ -43,7 +43,7 @@ public sealed class PromptRefusalTests
         Assert.Equal([CommandStatus.NoLeader], host.Commands);
     }
 
-    private void AssertRefusesOperation(AddressedCluster.Host host)
+    private void AssertRejectsOperation(AddressedCluster.Host host)
     {
         host.Node.SubmitOperation(1, CommandBuffer.Copy([1]), _cluster.Now + TimeSpan.FromSeconds(10), _cluster.Now);
         Assert.Equal([OperationOutcome.NoLeader], host.Operations);

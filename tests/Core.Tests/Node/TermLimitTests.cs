@@ -34,10 +34,10 @@ public sealed class TermLimitTests
 
     private static long TermAfter(long term, DirectoryStamp own, DirectoryStamp sender)
     {
-        var world = new LoneNode { Refused = [] };
+        var world = new LoneNode { Rejected = [] };
         Node node = world.Start(voters: 3, start => start with { Directory = own with { Directory = new NodeIdentity(1) } });
         node.Deliver(Leader, sender, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, new Heartbeat(term, 0, 1))), default);
-        Assert.Equal(node.Raft.Term == 0 ? 1 : 0, world.Refused.Count);
+        Assert.Equal(node.Raft.Term == 0 ? 1 : 0, world.Rejected.Count);
         return node.Raft.Term;
     }
 }

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Wire;
 
 /// <summary>Tests how callers on other releases read a rejection.</summary>
-public sealed class RefusalTests
+public sealed class RejectionTests
 {
     private static readonly Rejection Bound = new(CommandStatus.StorageFull, RejectionCause.EventBound)
     {

@@ -115,16 +115,16 @@ public sealed class AnswerCostTests
             _ => If().Then(Branch(depth - 1)).Else(Branch(depth - 1)),
         })];
 
-        int refused = 0;
+        int rejected = 0;
         for (int round = 0; round < 3000; round++)
         {
             Txn transaction = If().Then(Branch(2)).Else(Branch(1));
             bool conflicts = RunsOf(transaction).Any(run => run.OfType<PutOperation>().Any(put => run.Any(other => other != put && Writes(other, put))));
             Assert.Equal(conflicts, TxnRules.ForLog.Validate(transaction) is { Kind: RequestErrorKind.DuplicateKey });
-            refused += conflicts ? 1 : 0;
+            rejected += conflicts ? 1 : 0;
         }
 
-        Assert.InRange(refused, 300, 2700);
+        Assert.InRange(rejected, 300, 2700);
 
         static bool Writes(TxnOperation operation, PutOperation put) =>
             (operation is DeleteOperation delete ? delete.Keys : KeyRange.Key(((PutOperation)operation).Key)).Contains(put.Key.Span);

@@ -31,24 +31,24 @@ public sealed class MalformedSnapshotTests
     public void Sessions_are_read_only_if_they_are_complete_in_order_and_within_the_configured_limits()
     {
         Read(Session(1, 5, Reply(1), Reply(4, commandBytes: 0)), Session(2, 6));
-        Refuse(Session(0, 5));
-        Refuse(Session(1, 0));
-        Refuse(Session(1, 5), Session(2, 5));
-        Refuse(Session(1, 5), Session(1, 6));
-        Refuse(Session(1, 5), Session(2, 6), Session(3, 7));
-        Refuse(Session(1, 5, Reply(1), Reply(1)));
-        Refuse(Session(1, 5, Reply(5)));
-        Refuse(Session(1, 5, Reply(1, commandBytes: -1)));
-        Refuse(Session(1, 5, Reply(1, replyBytes: -1)));
+        AssertRejected(Session(0, 5));
+        AssertRejected(Session(1, 0));
+        AssertRejected(Session(1, 5), Session(2, 5));
+        AssertRejected(Session(1, 5), Session(1, 6));
+        AssertRejected(Session(1, 5), Session(2, 6), Session(3, 7));
+        AssertRejected(Session(1, 5, Reply(1), Reply(1)));
+        AssertRejected(Session(1, 5, Reply(5)));
+        AssertRejected(Session(1, 5, Reply(1, commandBytes: -1)));
+        AssertRejected(Session(1, 5, Reply(1, replyBytes: -1)));
         byte[] whole = Session(1, 5, Reply(1));
-        for (int length = 1; length < whole.Length; length++) Refuse(whole[..length]);
+        for (int length = 1; length < whole.Length; length++) AssertRejected(whole[..length]);
         Assert.Throws<InvalidDataException>(() => new SessionTable(new SessionOptions()).ReadFrom(new byte[7]));
     }
 
     private static void Read(params byte[][] sessions) =>
         new SessionTable(new SessionOptions { SessionsMax = 2, RememberedRepliesMax = 4 }).ReadFrom([.. Of(0L), .. sessions.SelectMany(bytes => bytes)]);
 
-    private static void Refuse(params byte[][] sessions) => Assert.Throws<InvalidDataException>(() => Read(sessions));
+    private static void AssertRejected(params byte[][] sessions) => Assert.Throws<InvalidDataException>(() => Read(sessions));
 
     private static byte[] Session(long id, long lastUsed, params byte[][] replies) =>
         [.. Of(id), .. Of(lastUsed), .. Of(1L), .. Of(replies.Length), .. replies.SelectMany(bytes => bytes)];

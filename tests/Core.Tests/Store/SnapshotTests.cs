@@ -72,8 +72,8 @@ public sealed class SnapshotTests
         byte[] sessions = pieces.Last(piece => piece.Section == SnapshotSection.Sessions).Piece;
         sessions[^1] ^= 0x40;
         foreach ((SnapshotSection section, byte[] piece) in pieces.Where(piece => piece.Section != SnapshotSection.Digest)) restore.Read(section, piece);
-        var refused = Assert.Throws<InvalidDataException>(() => restore.Read(SnapshotSection.Digest, pieces[^1].Piece));
-        Assert.Contains("sessions", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<InvalidDataException>(() => restore.Read(SnapshotSection.Digest, pieces[^1].Piece));
+        Assert.Contains("sessions", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]

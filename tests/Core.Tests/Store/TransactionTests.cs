@@ -43,7 +43,7 @@ public sealed class TransactionTests
         _store.Apply(new StoreCommand.Compact(_store.Do(Put("a", "2")).Index));
         _store.Pass(0, quota: 100);
         ulong digest = _store.Store.StateDigest;
-        (TxnOperation Last, StoreStatus Status)[] refused =
+        (TxnOperation Last, StoreStatus Status)[] rejected =
         [
             (Put("b", "", new() { Lease = 7 }), StoreStatus.LeaseNotFound),
             (Put("b", "", new() { KeepLease = true }), StoreStatus.KeyNotFound),
@@ -51,7 +51,7 @@ public sealed class TransactionTests
             (Get("a", new() { Revision = 1000 }), StoreStatus.FutureRevision),
             (Put("b", new byte[100]), StoreStatus.QuotaExceeded),
         ];
-        Assert.All(refused, refusal => Assert.Equal(refusal.Status, _store.Do(Delete("a"), Put("c", "1"), refusal.Last).Status));
+        Assert.All(rejected, rejection => Assert.Equal(rejection.Status, _store.Do(Delete("a"), Put("c", "1"), rejection.Last).Status));
         Assert.Equal(digest, _store.Store.StateDigest);
     }
 
@@ -91,13 +91,13 @@ public sealed class TransactionTests
     {
         Txn deep = Do(Put("a", ""));
         for (int i = 0; i < StoreLimits.DepthMax; i++) deep = Do(deep);
-        Txn[] refused =
+        Txn[] rejected =
         [
             deep, Do(Enumerable.Repeat(Get("a"), 129)), Do(Enumerable.Repeat(Do(Enumerable.Repeat(Get("a"), 30)), 30)), Do(Put("", "")),
             Do(Put("a", "", new() { TimeToLive = TimeSpan.FromMilliseconds(1) })), Do(Put("a", "", new() { Lease = 1, KeepLease = true })),
         ];
-        Assert.All(refused, transaction => Assert.NotNull(Rules.Validate(transaction)));
-        Assert.All(refused, transaction => Assert.Null(StoreReply.TryRead(_store.Apply(new StoreCommand.Transact(transaction).Encode().Span))));
+        Assert.All(rejected, transaction => Assert.NotNull(Rules.Validate(transaction)));
+        Assert.All(rejected, transaction => Assert.Null(StoreReply.TryRead(_store.Apply(new StoreCommand.Transact(transaction).Encode().Span))));
         Assert.All([TimeSpan.Zero, TimeSpan.FromSeconds(-1), TimeSpan.MaxValue], timeToLive => Assert.NotNull(TxnRules.Validate(timeToLive)));
         Assert.Equal(RequestErrorKind.TooLarge, Rules.Validate(If(Value("a").Is("nine bytes")))?.Kind);
     }

@@ -17,9 +17,9 @@ public sealed class ServicePermissionLevelTests
             Func<Task>[] changes = [() => auth.GrantServicePermissionAsync("narrow", "seats", ServiceAccess.All), () => auth.RevokeServicePermissionAsync("narrow", "seats")];
             foreach (Func<Task> change in changes)
             {
-                InvalidRequestException refusal = await Assert.ThrowsAsync<InvalidRequestException>(change);
-                Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
-                Assert.Contains("0.4", refusal.Message, StringComparison.Ordinal);
+                InvalidRequestException rejection = await Assert.ThrowsAsync<InvalidRequestException>(change);
+                Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
+                Assert.Contains("0.4", rejection.Message, StringComparison.Ordinal);
             }
         }
     }

@@ -19,9 +19,9 @@ public sealed class LostPartsTests
         Exchange(cluster);
         foreach (int node in (int[])[1, 2])
         {
-            ForeignStorageException refused = await Assert.ThrowsAsync<ForeignStorageException>(() => cluster.StartNodeAsync(node));
-            Assert.Contains("Files from two data directories have been mixed", refused.Message, StringComparison.Ordinal);
-            Assert.Contains("If they have no leader, or there are no other members, do not empty the directory", refused.Message, StringComparison.Ordinal);
+            ForeignStorageException rejected = await Assert.ThrowsAsync<ForeignStorageException>(() => cluster.StartNodeAsync(node));
+            Assert.Contains("Files from two data directories have been mixed", rejected.Message, StringComparison.Ordinal);
+            Assert.Contains("If they have no leader, or there are no other members, do not empty the directory", rejected.Message, StringComparison.Ordinal);
             Assert.StartsWith("Files of two directories have been mixed", WarningOfBackup(cluster, node), StringComparison.Ordinal);
         }
 
@@ -55,15 +55,15 @@ public sealed class LostPartsTests
         // With a node that was down during the writes, this node would form a majority that knows nothing of them.
         victim = await cluster.StartNodeAsync(2);
         Assert.True(victim.Metrics.IsRecovering);
-        int before = RefusedVotes();
+        int before = RejectedVotes();
         await cluster.StartNodeAsync(3);
-        await Waiting.UntilAsync(() => RefusedVotes() >= before + 3 || cluster.Running.Any(engine => engine.IsLeader));
+        await Waiting.UntilAsync(() => RejectedVotes() >= before + 3 || cluster.Running.Any(engine => engine.IsLeader));
         Assert.DoesNotContain(cluster.Running, engine => engine.IsLeader);
         await cluster.StartNodeAsync(1);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 5; i++) Assert.Equal("p", (await leader.Client.GetAsync($"precious{i}"))?.ValueText);
 
-        int RefusedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Denied node 3 a ", StringComparison.Ordinal));
+        int RejectedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Denied node 3 a ", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -76,8 +76,8 @@ public sealed class LostPartsTests
         await cluster.StopNodeAsync(1);
         string aside = Directory.CreateDirectory(DataOf(cluster, 1) + "-aside").FullName;
         MoveLog(DataOf(cluster, 1), aside);
-        StorageDamagedException refused = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
-        Assert.Matches("The log is missing, although .* shows that this directory had one.*dengine snapshot save.*dengine reset", refused.Message);
+        StorageDamagedException rejected = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
+        Assert.Matches("The log is missing, although .* shows that this directory had one.*dengine snapshot save.*dengine reset", rejected.Message);
         MoveLog(aside, DataOf(cluster, 1));
         await cluster.StartNodeAsync(1);
         Assert.Equal("1", (await (await cluster.LeaderAsync()).Client.GetAsync("a"))?.ValueText);

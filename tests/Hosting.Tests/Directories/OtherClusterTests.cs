@@ -16,8 +16,8 @@ public sealed class OtherClusterTests
         await UntilStandingAsync(own, "other_cluster");
         Readiness readiness = await own.GetReadinessAsync();
         Assert.Contains("dengine replace 1", readiness.Reason, StringComparison.Ordinal);
-        NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => own.Client.PutAsync("a", "2").AsTask());
-        Assert.Equal(readiness.Reason, refused.Message);
+        NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(() => own.Client.PutAsync("a", "2").AsTask());
+        Assert.Equal(readiness.Reason, rejected.Message);
         await EngineCluster.UntilAsync(() => !own.IsLeader);
 
         await cluster.StopNodeAsync(3);

@@ -32,8 +32,8 @@ public sealed class RestartedAloneTests
         await using var cluster = new EngineCluster(3);
         EmbeddedEngine alone = await cluster.StartNodeAsync(1);
         using var backup = new MemoryStream();
-        var refused = await Assert.ThrowsAsync<NotReadyException>(() => alone.WriteSnapshotAsync(backup, ReadConsistency.Eventual));
-        Assert.Contains("nothing to save", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<NotReadyException>(() => alone.WriteSnapshotAsync(backup, ReadConsistency.Eventual));
+        Assert.Contains("nothing to save", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(0, backup.Length);
     }
 

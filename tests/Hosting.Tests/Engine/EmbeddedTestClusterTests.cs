@@ -17,8 +17,8 @@ public sealed class EmbeddedTestClusterTests
             if (Directory.Exists(Path.Combine(options.Cluster.DbRootDir, "1")))
                 options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster, new() { Id = 2, Address = $"127.0.0.1:{absent.Port}" }];
         });
-        InvalidRequestException refused = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster[1].TransferLeadershipAsync(7));
-        Assert.Contains("EmbeddedEngine.GetStatusAsync for `dengine cluster`", refused.Message, StringComparison.Ordinal);
+        InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster[1].TransferLeadershipAsync(7));
+        Assert.Contains("EmbeddedEngine.GetStatusAsync for `dengine cluster`", rejected.Message, StringComparison.Ordinal);
 
         await cluster.StartNodeAsync(1);
         await EngineCluster.UntilAsync(() => loggers.LinesOf(EngineLog.EngineCategory)

@@ -84,9 +84,9 @@ public sealed class FasterStorageTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.Log = before);
         await cluster.Any.Client.PutAsync("a", "1");
         await cluster.StopNodeAsync(1);
-        IOException refused = await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, options => options.Storage.Log = after));
-        Assert.Contains(found, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("set storage.log", refused.Message, StringComparison.Ordinal);
+        IOException rejected = await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, options => options.Storage.Log = after));
+        Assert.Contains(found, rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("set storage.log", rejected.Message, StringComparison.Ordinal);
 
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

@@ -24,7 +24,7 @@ public sealed class JoiningTests
             Assert.Equal("1 active", await MembersAsync(first));
         }
 
-        await RefusedAsync(first.ReplaceMemberAsync(2), "has been removed");
+        await AssertRejectedAsync(first.ReplaceMemberAsync(2), "has been removed");
         Assert.True(await first.JoinMemberAsync(2));
         await UntilMembersAsync(second, "1 active, 2 active");
         await second.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
@@ -52,14 +52,14 @@ public sealed class JoiningTests
         EmbeddedEngine second = await StartAsync(cluster, 2, MemberStatus.ReadOnly);
         await UntilMembersAsync(second, "1 active, 2 read_only");
         Assert.False(await first.JoinMemberAsync(2, cluster.EndpointOf(2)));
-        await RefusedAsync(first.PromoteMemberAsync(2), "read-only");
-        await RefusedAsync(first.TransferLeadershipAsync(2), "cannot become the leader");
-        await RefusedAsync(first.RemoveMemberAsync(1), "Too few voters");
-        await RefusedAsync(first.RemoveMemberAsync(7), "not a member");
-        await RefusedAsync(first.ChangeMembersAsync([2], [2]), "distinct node IDs");
-        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(2)), "is the address of node 2");
-        await RefusedAsync(first.JoinMemberAsync(2, cluster.EndpointOf(3)), "is already a member");
-        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(3)), "does not respond to the leader");
+        await AssertRejectedAsync(first.PromoteMemberAsync(2), "read-only");
+        await AssertRejectedAsync(first.TransferLeadershipAsync(2), "cannot become the leader");
+        await AssertRejectedAsync(first.RemoveMemberAsync(1), "Too few voters");
+        await AssertRejectedAsync(first.RemoveMemberAsync(7), "not a member");
+        await AssertRejectedAsync(first.ChangeMembersAsync([2], [2]), "distinct node IDs");
+        await AssertRejectedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(2)), "is the address of node 2");
+        await AssertRejectedAsync(first.JoinMemberAsync(2, cluster.EndpointOf(3)), "is already a member");
+        await AssertRejectedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(3)), "does not respond to the leader");
 
         await StartAsync(cluster, 3, asNode: 2, change: options => options.Cluster.DbRootDir += "-other");
         await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another process is already running as node 2");
@@ -143,7 +143,7 @@ public sealed class JoiningTests
     private static void Wipe(EngineCluster cluster, int node) =>
         Directory.Delete(Path.Combine(cluster.OptionsOf(node).Cluster.DbRootDir, $"{node}"), recursive: true);
 
-    private static async Task RefusedAsync(Task order, string reason) =>
+    private static async Task AssertRejectedAsync(Task order, string reason) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidRequestException>(() => order)).Message, StringComparison.Ordinal);
 
     private static async Task<string> MembersAsync(EmbeddedEngine engine) =>

@@ -69,9 +69,9 @@ public sealed class OneNodeTests
         Assert.Equal(ErrorCodes.InvalidRequest, (await Assert.ThrowsAsync<InvalidRequestException>(async () => await client.PutAsync("", "v"))).Code);
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await client.GetAsync(""));
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await client.ScanAsync("", limit: 0));
-        await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[4097], new byte[1]));
-        await RefusedAsTooLargeAsync(async () => await client.PutAsync(new byte[1], new byte[(1536 << 10) + 1]));
-        await RefusedAsTooLargeAsync(async () => await client.CompareAndSwapAsync(new byte[1], new byte[(1536 << 10) + 1], new byte[1]));
+        await AssertRejectedAsTooLargeAsync(async () => await client.PutAsync(new byte[4097], new byte[1]));
+        await AssertRejectedAsTooLargeAsync(async () => await client.PutAsync(new byte[1], new byte[(1536 << 10) + 1]));
+        await AssertRejectedAsTooLargeAsync(async () => await client.CompareAndSwapAsync(new byte[1], new byte[(1536 << 10) + 1], new byte[1]));
         Assert.Equal(before, (await cluster.Any.GetStatusAsync()).LastIndex);
     }
 
@@ -100,6 +100,6 @@ public sealed class OneNodeTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(cancelled));
     }
 
-    private static async Task RefusedAsTooLargeAsync(Func<Task> request) =>
+    private static async Task AssertRejectedAsTooLargeAsync(Func<Task> request) =>
         Assert.Equal(ErrorCodes.TooLarge, (await Assert.ThrowsAsync<InvalidRequestException>(request)).Code);
 }

@@ -54,8 +54,8 @@ public sealed class OwnLogStorageTests
         Assert.Contains(
             "already contains a log", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, own))).Message, StringComparison.Ordinal);
 
-        ConfigurationException refused = await Assert.ThrowsAsync<ConfigurationException>(
+        ConfigurationException rejected = await Assert.ThrowsAsync<ConfigurationException>(
             () => LoggedCluster.StartAsync(1, own, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst));
-        Assert.Contains("DiskFirst", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("DiskFirst", rejected.Message, StringComparison.Ordinal);
     }
 }

@@ -44,8 +44,8 @@ public sealed class ReadinessTests
         Assert.Contains($"dengine replace {follower}", Assert.Single(told.Distinct()), StringComparison.Ordinal);
         Assert.Null(await older.Client.GetAsync("a", ReadConsistency.Eventual));
 
-        InvalidRequestException refused = await Assert.ThrowsAsync<InvalidRequestException>(() => older.AcceptLossAsync());
-        Assert.EndsWith(told[0], refused.Message, StringComparison.Ordinal);
+        InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => older.AcceptLossAsync());
+        Assert.EndsWith(told[0], rejected.Message, StringComparison.Ordinal);
         using var soon = new CancellationTokenSource(100);
         OperationCanceledException waited = await Assert.ThrowsAsync<OperationCanceledException>(() => older.WaitReadyAsync(soon.Token));
         Assert.EndsWith(told[0], waited.Message, StringComparison.Ordinal);

@@ -52,9 +52,9 @@ public sealed class RecoveryStageTests
         EmbeddedEngine behind = cluster.Engines[node - 1] = await EmbeddedEngine.StartAsync(cluster.OptionsOf(node), services);
 
         await UntilReasonAsync(behind, Builds);
-        DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(() => behind.Client.GetAsync("a").AsTask());
+        DEngineException rejection = await Assert.ThrowsAnyAsync<DEngineException>(() => behind.Client.GetAsync("a").AsTask());
 
-        Assert.Matches(Builds, refusal.Message);
+        Assert.Matches(Builds, rejection.Message);
         await EngineCluster.UntilAsync(async () => cluster.Running.FirstOrDefault(engine => engine.IsLeader) is { } leader
             && (await leader.GetStatusAsync()).Members.Single(member => member.Id == node).CatchUpStage == "builds_state");
         mayFinish.Set();

@@ -79,9 +79,9 @@ public sealed class RecoveryTests
 
         // The request fails immediately, without waiting for its timeout.
         await Waiting.UntilAsync(() => first.Metrics.IsMajorityLost);
-        NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
-        Assert.Contains("Start every node that is down", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(refused.Message, (await first.GetReadinessAsync()).Reason);
+        NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Contains("Start every node that is down", rejected.Message, StringComparison.Ordinal);
+        Assert.Equal(rejected.Message, (await first.GetReadinessAsync()).Reason);
 
         EmbeddedEngine third = await cluster.StartNodeAsync(3);
         await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

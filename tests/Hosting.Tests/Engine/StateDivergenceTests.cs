@@ -38,8 +38,8 @@ public sealed class StateDivergenceTests
             await Waiting.UntilAsync(() => engine.Metrics.DoubtIndex != 0);
             foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
             {
-                NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.GetAsync("k", consistency));
-                Assert.Contains("differs from another node's", refused.Message, StringComparison.Ordinal);
+                NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.GetAsync("k", consistency));
+                Assert.Contains("differs from another node's", rejected.Message, StringComparison.Ordinal);
             }
 
             await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.PutAsync("k", "3"));

@@ -30,8 +30,8 @@ public sealed class ChangeTests
         Assert.Empty(changed.StateMachine<Shelf<Dear>>().Local.State);
         if (version == 2)
         {
-            await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => changed.RaiseVersionAsync(Name)) is InvalidRequestException refused
-                && refused.Message.Contains(".Price", StringComparison.Ordinal));
+            await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => changed.RaiseVersionAsync(Name)) is InvalidRequestException rejected
+                && rejected.Message.Contains(".Price", StringComparison.Ordinal));
         }
 
         EmbeddedEngine back = await InstallAsync(cluster, 1, () => new Shelf<Cheap>(Math.Min(version, 1)));

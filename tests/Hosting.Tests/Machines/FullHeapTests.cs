@@ -50,7 +50,7 @@ public sealed class FullHeapTests
                 for (long bytes = 0; bytes < (long)heapMiB << 20; bytes += growth.Add * (60 + (2 * growth.Length))) await hoard.ProposeAsync(growth);
             });
             Assert.All(["\"hoard\"", "node 2", $"{heapMiB} MiB", "Shrinks"], part => Assert.Contains(part, full.Message, StringComparison.Ordinal));
-            await UntilRefusesGrowthAsync(leader, 1);
+            await UntilRejectsGrowthAsync(leader, 1);
             Assert.InRange(hoard.Local.State.Count * (60L + (2 * growth.Length)), (heapMiB << 20) / 3, heapMiB << 20);
             await UntilComparedAsync(leader);
         }
@@ -60,12 +60,12 @@ public sealed class FullHeapTests
             await LeadAsync(leader);
             await hoard.ProposeAsync(new Change(Add: -hoard.Local.State.Count / 2));
             await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(async () => await hoard.ProposeAsync(growth)) is null);
-            await UntilRefusesGrowthAsync(leader, 0);
+            await UntilRejectsGrowthAsync(leader, 0);
             await UntilComparedAsync(leader);
         }
     }
 
-    private static Task UntilRefusesGrowthAsync(EmbeddedEngine engine, long shown) =>
+    private static Task UntilRejectsGrowthAsync(EmbeddedEngine engine, long shown) =>
         EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).GrowthNumbers.Contains(("refuses_growth", shown)));
 
     private static async Task LeadAsync(EmbeddedEngine engine)

@@ -161,8 +161,8 @@ public sealed class HaltTests
         await using (EmbeddedEngine old = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services)) await Say(old, "first");
         cluster.StateMachines["notes"] = () => new Notes();
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        var refused = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.RaiseVersionAsync("notes"));
-        Assert.Equal(ErrorCodes.UpgradeRequired, refused.Code);
+        var rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.RaiseVersionAsync("notes"));
+        Assert.Equal(ErrorCodes.UpgradeRequired, rejected.Code);
 
         await engine.UpgradeAsync();
         await Assert.ThrowsAsync<UnknownOutcomeException>(() => Say(engine, "poison"));

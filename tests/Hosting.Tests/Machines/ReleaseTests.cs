@@ -121,8 +121,8 @@ public sealed class ReleaseTests
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
         await EngineCluster.UntilAsync(() => snapshotEntries > 2 || cluster.Any.Metrics.SnapshotIndex >= cluster.Any.Metrics.AppliedIndex - 1);
         EmbeddedEngine changed = await InstallAsync(cluster, 1, () => new StrictTill());
-        var refused = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await changed.StateMachine<StrictTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
-        Assert.Contains("Limit", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await changed.StateMachine<StrictTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
+        Assert.Contains("Limit", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(new Books(1), await ReadAsync(await InstallAsync(cluster, 1, () => new Till())));
     }
 

@@ -33,8 +33,8 @@ public sealed class WitnessTests
     {
         await using EngineCluster cluster = await StartAsync();
         await Access.SecuredCluster.SecureAsync(await cluster.LeaderAsync());
-        InvalidRequestException refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Engines[2]!.RemoveMemberAsync(3));
-        Assert.Contains("cannot verify credentials", refusal.Message, StringComparison.Ordinal);
+        InvalidRequestException rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Engines[2]!.RemoveMemberAsync(3));
+        Assert.Contains("cannot verify credentials", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

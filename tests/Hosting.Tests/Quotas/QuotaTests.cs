@@ -19,10 +19,10 @@ public sealed class QuotaTests
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Memory.MaxBytes = 16 << 20);
         await using DEngineClient app = cluster.Connect("app"), root = cluster.Connect("root");
-        StorageFullException? refusal = null;
-        while (refusal is null) refusal = (StorageFullException?)await Record.ExceptionAsync(() => Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => app.GrantLeaseAsync(Hour).AsTask())));
+        StorageFullException? rejection = null;
+        while (rejection is null) rejection = (StorageFullException?)await Record.ExceptionAsync(() => Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => app.GrantLeaseAsync(Hour).AsTask())));
 
-        Assert.Contains("the user \"app\"", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("the user \"app\"", rejection.Message, StringComparison.Ordinal);
         await root.PutAsync("other", new string('x', 1_000_000));
         await root.GrantLeaseAsync(Hour);
         int held = LeasesByOwner(cluster.Any)["app"];
@@ -59,8 +59,8 @@ public sealed class QuotaTests
         await SetAsync(cluster.Any, OfOwn with { Bytes = 20 });
         await store.CommitAsync(Txn.If(Txn.Absent("own/b")).Then(Txn.Put("own/b", "12345")).Else(Txn.Put("own/c", "12345")));
 
-        StorageFullException refusal = await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("own/a", "123456").AsTask());
-        Assert.Contains("the prefix \"own/\" would exceed its quota of 20 bytes, of which 20 are used", refusal.Message, StringComparison.Ordinal);
+        StorageFullException rejection = await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("own/a", "123456").AsTask());
+        Assert.Contains("the prefix \"own/\" would exceed its quota of 20 bytes, of which 20 are used", rejection.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<StorageFullException>(() => store.CommitAsync(Txn.If(Txn.Absent("none")).Else(Txn.Put("own/c", ""))).AsTask());
         await SetAsync(cluster.Any, OfOwn with { Bytes = 10 });
         await store.PutAsync("own/a", "54321");

@@ -38,8 +38,8 @@ public sealed class FeatureLevelTests
         await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.8");
 
         await cluster.StopNodeAsync(3);
-        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, old));
-        Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, old));
+        Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);
         EmbeddedEngine third = await StartAsync(cluster, 3, FeatureLevel.Newest);
         await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         foreach (string key in written) Assert.Equal("v", (await third.Client.GetAsync(key))?.ValueText);
@@ -54,8 +54,8 @@ public sealed class FeatureLevelTests
         Assert.Equal("0.8", await LevelAsync(founder));
 
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
-        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
-        Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
+        Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);
         await cluster.UntilLoggedAsync($"[Node 2] Node 2 at {cluster.EndpointOf(2)} has not joined. Node 2 runs a DEngine version");
         Assert.Single((await founder.GetStatusAsync()).Members);
     }
@@ -70,8 +70,8 @@ public sealed class FeatureLevelTests
 
         EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
         await cluster.UntilLoggedAsync("[Node 1] Node 2 runs an outdated release, so it receives no entries and does not count");
-        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.PromoteMemberAsync(2));
-        Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.PromoteMemberAsync(2));
+        Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);
         Assert.Equal(0, (await learner.GetStatusAsync()).AppliedIndex);
     }
 
@@ -101,9 +101,9 @@ public sealed class FeatureLevelTests
         await EmbeddedEngine.RestoreSnapshotAsync(second, root, 1);
 
         // The second voter never starts, so the old release forms no cluster.
-        Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, new FeatureLevel(0, Math.Min(minor, FeatureLevel.Fourth.Minor))));
-        Assert.Equal(minor == 5, refusal?.Message.Contains("Install DEngine 0.5", StringComparison.Ordinal) ?? false);
-        if (refusal is null) await cluster.StopNodeAsync(1);
+        Exception? rejection = await Record.ExceptionAsync(() => StartAsync(cluster, 1, new FeatureLevel(0, Math.Min(minor, FeatureLevel.Fourth.Minor))));
+        Assert.Equal(minor == 5, rejection?.Message.Contains("Install DEngine 0.5", StringComparison.Ordinal) ?? false);
+        if (rejection is null) await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await restored.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         Assert.Equal(("0.8", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));

@@ -48,8 +48,8 @@ public sealed class GoldenShopTests
         await using var cluster = new EngineCluster(1);
         Assert.NotEmpty(Directory.GetFiles(golden.PathOf("archive"), "*.logs", SearchOption.AllDirectories));
         using var keyless = new BackupArchive(golden.PathOf("archive"));
-        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => keyless.SaveAsync(Stream.Null));
-        Assert.Contains("encrypted", refusal.Message, StringComparison.Ordinal);
+        IOException rejection = await Assert.ThrowsAnyAsync<IOException>(() => keyless.SaveAsync(Stream.Null));
+        Assert.Contains("encrypted", rejection.Message, StringComparison.Ordinal);
 
         using var archive = new BackupArchive(golden.PathOf("archive")) { EncryptionKeyPath = golden.PathOf("archive.key") };
         await GoldenNode.RestoreAsync(archive, cluster);

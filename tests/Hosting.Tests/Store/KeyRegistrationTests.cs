@@ -68,14 +68,14 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     [Fact]
     public async Task A_registration_whose_read_is_rejected_reports_the_error_and_leaves_the_key_to_a_later_one()
     {
-        bool isRefused = true;
+        bool isRejected = true;
         var client = new MeddlingClient(_store);
         await using KeyRegistration first = await client.RegisterAsync("refused", "first", Hour), second = await _store.RegisterAsync("refused", "second", Hour);
         client.Commit = (transaction, consistency, token) =>
-            Volatile.Read(ref isRefused) ? throw new UnauthenticatedException("The password has changed.") : _store.CommitAsync(transaction, consistency, token);
+            Volatile.Read(ref isRejected) ? throw new UnauthenticatedException("The password has changed.") : _store.CommitAsync(transaction, consistency, token);
 
         await EngineCluster.UntilAsync(() => first.Error is UnauthenticatedException);
-        Volatile.Write(ref isRefused, false);
+        Volatile.Write(ref isRejected, false);
 
         await EngineCluster.UntilAsync(() => first.Error is null);
         Assert.Equal("second", (await _store.GetAsync("refused"))?.ValueText);

@@ -17,10 +17,10 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_holder_a_waiter_and_an_observer_stay_current_when_watches_are_rejected_or_silent(bool areRefused)
+    public async Task A_holder_a_waiter_and_an_observer_stay_current_when_watches_are_rejected_or_silent(bool areRejected)
     {
-        string name = $"unwatched-{areRefused}";
-        var client = new MeddlingClient(_store) { Watch = (_, _, token) => UnservedAsync(areRefused, token) };
+        string name = $"unwatched-{areRejected}";
+        var client = new MeddlingClient(_store) { Watch = (_, _, token) => UnservedAsync(areRejected, token) };
         using var patience = new CancellationTokenSource(EngineCluster.Patience);
         await using KeyLeadership first = await client.CampaignAsync(name, "first", Lasting);
         Task<KeyLeadership> second = client.CampaignAsync(name, "second", Lasting, patience.Token).AsTask();
@@ -224,7 +224,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using var remote = DEngineClient.Connect($"{cluster.EndpointOf(1)},requestTimeout=60s");
-        var client = new MeddlingClient(remote) { Watch = (_, _, token) => UnservedAsync(isRefused: false, token) };
+        var client = new MeddlingClient(remote) { Watch = (_, _, token) => UnservedAsync(isRejected: false, token) };
         await using KeyLock held = await client.LockAsync("job", Lasting);
         using var backup = new MemoryStream();
         await cluster.Any.WriteSnapshotAsync(backup);
@@ -238,9 +238,9 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
         await CoordinationNode.UntilCancelledAsync(held.Lost);
     }
 
-    private static async IAsyncEnumerable<WatchBatch> UnservedAsync(bool isRefused, [EnumeratorCancellation] CancellationToken token)
+    private static async IAsyncEnumerable<WatchBatch> UnservedAsync(bool isRejected, [EnumeratorCancellation] CancellationToken token)
     {
-        if (isRefused) throw new OverloadedException("The node has no free watch.");
+        if (isRejected) throw new OverloadedException("The node has no free watch.");
         await Task.Delay(Timeout.Infinite, token);
         yield break;
     }

@@ -38,8 +38,8 @@ public sealed class LongTransactionTests
         await cluster.StartNodeAsync(1);
         await cluster.LeaderAsync();
 
-        InvalidRequestException refusal = await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.Client.CommitAsync(Long));
+        InvalidRequestException rejection = await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.Client.CommitAsync(Long));
 
-        Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
+        Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
     }
 }

@@ -182,9 +182,9 @@ public sealed class PagedStoreTests
         Action putBack = MakeUnreadable(PagesOf(cluster, 1)[0]);
         Txn comparing = Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"));
 
-        var refusal = await Assert.ThrowsAsync<NoLeaderException>(() => store.CommitAsync(comparing).AsTask());
+        var rejection = await Assert.ThrowsAsync<NoLeaderException>(() => store.CommitAsync(comparing).AsTask());
 
-        Assert.Contains("the key k0 is", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("the key k0 is", rejection.Message, StringComparison.Ordinal);
         Assert.Null(await store.GetAsync("seen"));
         Assert.False((await store.CommitAsync(Txn.If(Txn.Value("k100").Is("other")).Then(Txn.Put("k0", "", new PutOptions { KeepValue = true })))).Succeeded);
         putBack();
@@ -238,10 +238,10 @@ public sealed class PagedStoreTests
         await Assert.ThrowsAnyAsync<IOException>(() => store.GetAsync("k0").AsTask());
         await cluster.UntilLoggedAsync("Reads of that value fail on this node");
 
-        var refusal = await Assert.ThrowsAsync<NoLeaderException>(
+        var rejection = await Assert.ThrowsAsync<NoLeaderException>(
             () => store.CommitAsync(Txn.If(Txn.Value("k50").Is(ValueOf(50, 0)), Txn.Value("k0").Is("x")).Then(Txn.Put("k", "1"))).AsTask());
 
-        Assert.Contains("corrupted", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("corrupted", rejection.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<NotReadyException>(() => cluster.Any.WriteSnapshotAsync(Stream.Null));
         await cluster.UntilLoggedAsync("its key is k0.");
         await cluster.StopNodeAsync(1);
@@ -261,9 +261,9 @@ public sealed class PagedStoreTests
         await cluster.StopNodeAsync(1);
         Garble(PagesOf(cluster, 1)[0]);
 
-        Exception refusal = await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) ?? await NodeWatch.TakeAsync(cluster.Fatal);
+        Exception rejection = await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) ?? await NodeWatch.TakeAsync(cluster.Fatal);
 
-        Assert.Matches("intact copy.*restore --from ARCHIVE.*restore FILE.*--salvage", refusal.Message);
+        Assert.Matches("intact copy.*restore --from ARCHIVE.*restore FILE.*--salvage", rejection.Message);
     }
 
     [Fact]

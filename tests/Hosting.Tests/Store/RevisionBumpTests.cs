@@ -68,8 +68,8 @@ public sealed class RevisionBumpTests
         await Task.WhenAll(Enumerable.Range(1, 3).Select(node => cluster.StartNodeAsync(node)));
 
         await told.Task.WaitAsync(EngineCluster.Patience);
-        EngineStatus refused = await cluster.Engines[2]!.GetStatusAsync();
-        Assert.Equal((other, null), (refused.LastIndex, refused.LeaderId));
+        EngineStatus rejected = await cluster.Engines[2]!.GetStatusAsync();
+        Assert.Equal((other, null), (rejected.LastIndex, rejected.LeaderId));
     }
 
     [Theory]
@@ -123,8 +123,8 @@ public sealed class RevisionBumpTests
         using var golden = new GoldenSet("0.1.0-wal");
         using var snapshot = new MemoryStream(await File.ReadAllBytesAsync(Directory.GetFiles(golden.PathOf("cluster/1"), "*.snap")[0]));
         await using var cluster = new EngineCluster(1);
-        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(snapshot, cluster, 1, Bump));
-        Assert.Contains("a node's internal snapshot", refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(snapshot, cluster, 1, Bump));
+        Assert.Contains("a node's internal snapshot", rejection.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(cluster.OptionsOf(1).Cluster.DbRootDir, "snapshot-*", SearchOption.AllDirectories));
     }
 

@@ -63,11 +63,11 @@ public sealed class RevisionTimeTests
         await cluster.StopNodeAsync(1);
         cluster.KnownLevel = FeatureLevel.Fourth;
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.Client.GetRevisionAtAsync(DateTimeOffset.UtcNow).AsTask());
+        var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.Client.GetRevisionAtAsync(DateTimeOffset.UtcNow).AsTask());
 
         await engine.UpgradeAsync();
 
-        Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
+        Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
         Assert.NotNull(await engine.Client.GetTimeOfAsync(await engine.Client.PutAsync("a", "new")));
         Assert.Null(await engine.Client.GetTimeOfAsync(old));
     }

@@ -102,9 +102,9 @@ public sealed class WatchClusterTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Cluster.InitialCluster[2].Witness = true);
 
-        NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => Watcher.BeginAsync(cluster.Engines[2]!.Client, "key", new() { FromRevision = 1 }));
+        NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(() => Watcher.BeginAsync(cluster.Engines[2]!.Client, "key", new() { FromRevision = 1 }));
 
-        Assert.Contains("witness", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("witness", rejected.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Node 2 loses power and node 3 is gone, while node 1 keeps running with its watch.</summary>

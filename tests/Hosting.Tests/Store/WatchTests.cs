@@ -88,12 +88,12 @@ public sealed class WatchTests
         List<Watcher> watchers = [];
         for (int i = 0; i < 10_000; i++) watchers.Add(await Watcher.BeginAsync(store, KeyRange.Prefix($"{i:0000}/"), options));
 
-        OverloadedException refused = await Assert.ThrowsAsync<OverloadedException>(() => Watcher.BeginAsync(store, "one more"));
+        OverloadedException rejected = await Assert.ThrowsAsync<OverloadedException>(() => Watcher.BeginAsync(store, "one more"));
         await watchers[0].CancelAsync();
         watchers.Add(await Watcher.BeginAsync(store, "one more"));
         await store.PutAsync("7777/a", "1");
 
-        Assert.Contains("raft.watch.max_watcher_count", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("raft.watch.max_watcher_count", rejected.Message, StringComparison.Ordinal);
         await watchers[7777].ExpectAsync("Put 7777/a=1");
         await Assert.ThrowsAnyAsync<OperationCanceledException>(watchers[0].NextAsync);
         foreach (Watcher watcher in watchers) await watcher.DisposeAsync();
@@ -158,9 +158,9 @@ public sealed class WatchTests
         await using var cluster = new EngineCluster(1) { KnownLevel = Protocol.Identity.FeatureLevel.First };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
 
-        InvalidRequestException refused = await Assert.ThrowsAsync<InvalidRequestException>(() => Watcher.BeginAsync(engine.Client, "key"));
+        InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => Watcher.BeginAsync(engine.Client, "key"));
 
-        Assert.Equal(ErrorCodes.UpgradeRequired, refused.Code);
+        Assert.Equal(ErrorCodes.UpgradeRequired, rejected.Code);
     }
 
     private static Task<EngineCluster> StartAsync(StateMachineKind kind) =>

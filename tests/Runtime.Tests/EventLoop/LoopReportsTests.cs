@@ -33,9 +33,9 @@ public sealed class LoopReportsTests
         var caller = new Caller();
         alone.Loop.TrySubmitCommand(caller, 1, EntryKind.Command, new byte[1]);
         await alone.PutAsync("b", "2");
-        (ulong digest, long refused, long applied) = await alone.Loop.CallAsync((node, _) => (node.Digest, node.RefusedWrites, node.AppliedIndex));
-        Assert.Equal((digest, refused, applied), (counters.Digest, counters.RefusedWrites, counters[NodeNumber.AppliedIndex]));
-        Assert.True(refused > 0);
+        (ulong digest, long rejected, long applied) = await alone.Loop.CallAsync((node, _) => (node.Digest, node.RefusedWrites, node.AppliedIndex));
+        Assert.Equal((digest, rejected, applied), (counters.Digest, counters.RefusedWrites, counters[NodeNumber.AppliedIndex]));
+        Assert.True(rejected > 0);
         Assert.Equal((3L, DirectoryStanding.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
         Assert.True(alone.Loop.DiskSyncs > 0);
         await Patience.UntilAsync(() => alone.SyncsTold == alone.Loop.DiskSyncs);

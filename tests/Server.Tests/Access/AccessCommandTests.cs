@@ -68,9 +68,9 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     [InlineData($"role grant-permission app read a b --prefix {Root}", "at most one")]
     public async Task A_rejected_command_reports_the_reason(string command, string reason)
     {
-        Session refused = await RunAsync(command);
-        Assert.Equal(2, refused.ExitCode);
-        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
+        Session rejected = await RunAsync(command);
+        Assert.Equal(2, rejected.ExitCode);
+        Assert.Contains(reason, rejected.Error, StringComparison.Ordinal);
     }
 
     [Fact]

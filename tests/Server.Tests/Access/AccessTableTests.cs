@@ -116,7 +116,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
                 {
                     null or TimeUnavailableException => Done,
                     InvalidRequestException => Failed,
-                    DEngineException refusal => refusal.Code,
+                    DEngineException rejection => rejection.Code,
                     _ => error.ToString(),
                 };
             });

@@ -50,18 +50,18 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     [InlineData("latin1", "café")]
     [InlineData("utf-16", "pass\r\n")]
     public async Task A_password_file_in_another_encoding_is_rejected(string charset, string text) =>
-        await AssertRefusedAsync("user add new --user root:secret:root", terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
+        await AssertRejectedAsync("user add new --user root:secret:root", terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
 
     [Theory]
     [InlineData("user add new --user root:secret:root")]
     [InlineData("get own/k --user root")]
-    public async Task A_password_from_a_terminal_in_another_encoding_is_rejected(string command) => await AssertRefusedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
+    public async Task A_password_from_a_terminal_in_another_encoding_is_rejected(string command) => await AssertRejectedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
 
     [Theory]
     [InlineData("get own/k --user root", "DENGINE_PASSWORD", "p\uFFFDss")]
     [InlineData("get own/k", "DENGINE_USER", "root:p\uFFFDss")]
     public async Task A_password_from_an_environment_variable_in_another_encoding_is_rejected(string command, string variable, string value) =>
-        await AssertRefusedAsync(command, terminal => terminal with { Variable = name => name == variable ? value : null });
+        await AssertRejectedAsync(command, terminal => terminal with { Variable = name => name == variable ? value : null });
 
     [Fact]
     public void The_prompt_keeps_a_tab_and_backspace_deletes_an_entire_surrogate_pair()
@@ -98,7 +98,7 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
         Assert.Null(await node.Engine.Client.Auth.GetUserAsync("new"));
     }
 
-    private async Task AssertRefusedAsync(string command, Func<Terminal, Terminal> change)
+    private async Task AssertRejectedAsync(string command, Func<Terminal, Terminal> change)
     {
         (int exitCode, string error) = await RunAsync(command, change);
         Assert.Equal(2, exitCode);

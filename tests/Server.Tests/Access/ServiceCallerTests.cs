@@ -90,8 +90,8 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
         await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Queries, nameof(Shop.CountOf));
         await using (DEngineClient app = Connect(_cluster.Endpoints[0]))
         {
-            PermissionDeniedException refusal = await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Service("shop").SendAsync(new Shop.Buy("secret")).AsTask());
-            Assert.Contains("""the user "app" do not allow the command "Buy" of the service "shop".""", refusal.Message, StringComparison.Ordinal);
+            PermissionDeniedException rejection = await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Service("shop").SendAsync(new Shop.Buy("secret")).AsTask());
+            Assert.Contains("""the user "app" do not allow the command "Buy" of the service "shop".""", rejection.Message, StringComparison.Ordinal);
         }
 
         await _cluster.StopNodeAsync(1);

@@ -57,9 +57,9 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
     [InlineData("role revoke-permission app", "specify KEY")]
     public async Task An_invalid_command_reports_the_reason(string command, string reason)
     {
-        Session refused = await RunAsync(command);
-        Assert.Equal(2, refused.ExitCode);
-        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
+        Session rejected = await RunAsync(command);
+        Assert.Equal(2, rejected.ExitCode);
+        Assert.Contains(reason, rejected.Error, StringComparison.Ordinal);
     }
 
     [Fact]

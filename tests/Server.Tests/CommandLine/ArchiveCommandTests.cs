@@ -65,9 +65,9 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         JsonElement content = JsonDocument.Parse((await Session.Run("snapshot", "inspect", PathOf("point.snap"), "--json")).Out).RootElement;
         Assert.Equal((revision, 1), (content.GetProperty("index").GetInt64(), content.GetProperty("keys").GetInt32()));
 
-        Session refused = await Session.Run("snapshot", "save", PathOf("old.snap"), "--from", Archive, "--at", "1d");
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("The nearest restore point", refused.Error, StringComparison.Ordinal);
+        Session rejected = await Session.Run("snapshot", "save", PathOf("old.snap"), "--from", Archive, "--at", "1d");
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("The nearest restore point", rejected.Error, StringComparison.Ordinal);
         Assert.Equal(["archive", "point.snap"], Directory.GetFileSystemEntries(_work).Select(Path.GetFileName).Order());
     }
 
@@ -198,9 +198,9 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         ];
         foreach ((string command, int exitCode, string advice) in mistakes)
         {
-            Session refused = await Session.Run([.. command.Split(' ').Select(word => word == "ARCHIVE" ? Archive : word == "NEW" ? PathOf("new") : word)]);
-            Assert.Equal((command, exitCode), (command, refused.ExitCode));
-            Assert.Contains(advice, refused.Error, StringComparison.Ordinal);
+            Session rejected = await Session.Run([.. command.Split(' ').Select(word => word == "ARCHIVE" ? Archive : word == "NEW" ? PathOf("new") : word)]);
+            Assert.Equal((command, exitCode), (command, rejected.ExitCode));
+            Assert.Contains(advice, rejected.Error, StringComparison.Ordinal);
             Assert.False(Path.Exists(PathOf("new")), command);
         }
     }

@@ -33,9 +33,9 @@ public sealed class BumpCommandTests : IDisposable
         await SaveAsync();
         foreach (string bump in (string[])["-1", "1e9", "281474976710000", "9223372036854775807", "99999999999999999999"])
         {
-            Session refused = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored, "--bump-revision", bump);
-            Assert.Equal(2, refused.ExitCode);
-            Assert.Contains("--bump-revision: ", refused.Error, StringComparison.Ordinal);
+            Session rejected = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored, "--bump-revision", bump);
+            Assert.Equal(2, rejected.ExitCode);
+            Assert.Contains("--bump-revision: ", rejected.Error, StringComparison.Ordinal);
             Assert.False(Directory.Exists(Restored));
         }
     }

@@ -145,9 +145,9 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
 
         foreach ((string user, string prefix) in new[] { ("reader", "own/"), ("app", "write/") })
         {
-            Session refused = await RevertAs(user, prefix);
-            Assert.Equal((2, "new"), (refused.ExitCode, (await store.GetAsync("own/a"))?.ValueText));
-            Assert.EndsWith("Nothing was changed.\n", refused.Error, StringComparison.Ordinal);
+            Session rejected = await RevertAs(user, prefix);
+            Assert.Equal((2, "new"), (rejected.ExitCode, (await store.GetAsync("own/a"))?.ValueText));
+            Assert.EndsWith("Nothing was changed.\n", rejected.Error, StringComparison.Ordinal);
         }
 
         Assert.Equal((0, "old"), ((await RevertAs("app", "own/")).ExitCode, (await store.GetAsync("own/a"))?.ValueText));

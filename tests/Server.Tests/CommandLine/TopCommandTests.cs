@@ -52,7 +52,7 @@ public sealed class TopCommandTests
         Assert.DoesNotMatch("\e|NOT COUNTED", shown.Out);
 
         foreach (string[] login in (string[][])[[], ["--user", $"app:{SecuredNode.PasswordOf("app")}"]])
-            Assert.Equal((2, ""), await TopAsync(leader, login) is var refused ? (refused.ExitCode, refused.Out) : default);
+            Assert.Equal((2, ""), await TopAsync(leader, login) is var rejected ? (rejected.ExitCode, rejected.Out) : default);
 
         await cluster.Nodes.StopNodeAsync(follower);
         shown = await TopAsync(leader, "--user", $"root:{SecuredNode.PasswordOf("root")}");

@@ -32,17 +32,17 @@ public sealed class BackupCheckTests : IDisposable
     public async Task A_command_distinguishes_an_etcd_snapshot_from_corruption(string command)
     {
         await WriteEtcdSnapshotAsync();
-        Session refused = await Session.Run(["snapshot", command, Backup, .. command == "restore" ? ["--data-dir", Restored] : (string[])[]]);
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("dengine import --from-etcd", refused.Error, StringComparison.Ordinal);
+        Session rejected = await Session.Run(["snapshot", command, Backup, .. command == "restore" ? ["--data-dir", Restored] : (string[])[]]);
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("dengine import --from-etcd", rejected.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task An_embedded_restore_distinguishes_an_etcd_snapshot_from_corruption()
     {
         await WriteEtcdSnapshotAsync();
-        InvalidDataException refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(Restored));
-        Assert.Contains("dengine import --from-etcd", refusal.Message, StringComparison.Ordinal);
+        InvalidDataException rejection = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(Restored));
+        Assert.Contains("dengine import --from-etcd", rejection.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(Restored, "1")));
     }
 
@@ -55,9 +55,9 @@ public sealed class BackupCheckTests : IDisposable
         encoder.End(bytes);
         await File.WriteAllBytesAsync(Backup, bytes.WrittenMemory);
 
-        Session refused = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored);
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("has no digest", refused.Error, StringComparison.Ordinal);
+        Session rejected = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored);
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("has no digest", rejected.Error, StringComparison.Ordinal);
         Assert.Contains("has no digest", Assert.Single(await RestoreAsync(Restored)), StringComparison.Ordinal);
     }
 

@@ -36,7 +36,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         Directory.Delete(Root, recursive: true);
         Assert.True(await IsKilledAtAsync("rename", 1, "snapshot", "restore", Backup, "--config", Config));
-        Assert.Contains("Run 'dengine snapshot restore' again", await RefusalOfStartAsync(), StringComparison.Ordinal);
+        Assert.Contains("Run 'dengine snapshot restore' again", await StartupErrorAsync(), StringComparison.Ordinal);
         Assert.Equal(0, (await Session.Run("snapshot", "restore", Backup, "--config", Config)).ExitCode);
         await AssertServesAsync();
     }
@@ -46,7 +46,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         string log = Directory.GetFiles(Data, "wal-*.log").Single();
         Assert.Equal(137, (await RunAsync("strace", "-f", "-o", "/dev/null", "-P", log, "-e", "inject=/^unlink:signal=KILL", RealNode.Executable, "reset", "--config", Config, "--yes")).ExitCode);
-        Assert.Contains("'dengine reset' was interrupted", await RefusalOfStartAsync(), StringComparison.Ordinal);
+        Assert.Contains("'dengine reset' was interrupted", await StartupErrorAsync(), StringComparison.Ordinal);
         Assert.Equal(0, (await Session.Run("reset", "--config", Config, "--yes")).ExitCode);
         Assert.Equal(["LOCK"], NamesIn(Data));
     }
@@ -57,11 +57,11 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         string[] old = NamesIn(Data), recover = ["recover", "--config", Config, "--yes"];
         _ = await RunAsync("cp", "-a", Data, Root + ".original");
-        int refusals = 0;
+        int rejections = 0;
         for (int rename = 1; await IsKilledAtAsync("rename", rename, recover); rename++)
         {
             bool isMarked = File.Exists(Path.Combine(Data, "unfinished-recover"));
-            if (isMarked && refusals++ == 0) Assert.Contains("No data is lost. Run the command again", await RefusalOfStartAsync(), StringComparison.Ordinal);
+            if (isMarked && rejections++ == 0) Assert.Contains("No data is lost. Run the command again", await StartupErrorAsync(), StringComparison.Ordinal);
             Assert.Equal((0, ""), await Session.Run(recover) is var again ? (again.ExitCode, again.Error) : default);
             Assert.Equal(old.Except(["LOCK"]), NamesIn(Path.Combine(Data, "before-recover")));
             Assert.Equal(3, NamesIn(Data).Length);
@@ -70,7 +70,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             _ = await RunAsync("cp", "-a", Root + ".original", Data);
         }
 
-        Assert.True(refusals > 1);
+        Assert.True(rejections > 1);
     }
 
     [RootFact]
@@ -217,7 +217,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     private static async Task<bool> IsKilledAtAsync(string call, int ordinal, params string[] command) =>
         (await RunAsync(["strace", "-f", "-o", "/dev/null", "-e", $"trace=/^{call}", "-e", $"inject=/^{call}:signal=KILL:when={ordinal}", RealNode.Executable, .. command])).ExitCode != 0;
 
-    private async Task<string> RefusalOfStartAsync()
+    private async Task<string> StartupErrorAsync()
     {
         _cluster.Start(1);
         Assert.Equal(2, await _cluster[1].WaitForExitAsync());

@@ -27,8 +27,8 @@ public sealed class DeletionCases
         {
             foreach (Txn deletion in tooLarge)
             {
-                Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => store.CommitAsync(deletion).AsTask());
-                Assert.Contains("dengine delete --prefix --in-pieces", refusal.Message, StringComparison.Ordinal);
+                Exception rejection = await Assert.ThrowsAnyAsync<Exception>(() => store.CommitAsync(deletion).AsTask());
+                Assert.Contains("dengine delete --prefix --in-pieces", rejection.Message, StringComparison.Ordinal);
             }
         }
 

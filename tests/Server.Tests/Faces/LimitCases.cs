@@ -22,17 +22,17 @@ public sealed class LimitCases(ThreeNodes cluster)
         (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
 
         // A node reports to a native client only that its write is invalid.
-        string refusedWrite = face == Face.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
+        string rejectedWrite = face == Face.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
         Task[] writes =
         [
             store.PutAsync(longKey, small).AsTask(), store.PutAsync(key, longValue).AsTask(), store.DeleteAsync(longKey).AsTask(),
             store.CompareAndSwapAsync(key, longValue, small).AsTask(), store.CommitAsync(Do(Delete(key)).Else(Put(longKey, small))).AsTask(),
         ];
-        Assert.All(await Task.WhenAll(writes.Select(Cases.OutcomeAsync)), outcome => Assert.Contains(outcome, (string[])[ErrorCodes.TooLarge, refusedWrite]));
+        Assert.All(await Task.WhenAll(writes.Select(Cases.OutcomeAsync)), outcome => Assert.Contains(outcome, (string[])[ErrorCodes.TooLarge, rejectedWrite]));
         Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(longKey).OutcomeAsync());
         Assert.Equal(ErrorCodes.TooLarge, await store.CommitAsync(If(Exists(longKey))).OutcomeAsync());
         if (!face.IsEtcd()) Assert.Equal(ErrorCodes.TooLarge, await Watching.TryAsync(store, longKey).OutcomeAsync());
-        Assert.Contains(await store.GetAsync(longKey).OutcomeAsync(), (string[])[ErrorCodes.TooLarge, refusedWrite]);
+        Assert.Contains(await store.GetAsync(longKey).OutcomeAsync(), (string[])[ErrorCodes.TooLarge, rejectedWrite]);
         Assert.Equal(ErrorCodes.InvalidRequest, await store.PutAsync("", "v").OutcomeAsync());
         Assert.Equal(ErrorCodes.InvalidRequest, await store.GetAsync("").OutcomeAsync());
 

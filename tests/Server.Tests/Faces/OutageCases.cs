@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Faces;
 /// <summary>A node that stops, or has no leader. Only then does a response reveal which consistency a read was given.</summary>
 public sealed class OutageCases
 {
-    private const string Served = "v", Waits = ErrorCodes.NoLeader, Refused = ErrorCodes.InvalidRequest;
+    private const string Served = "v", Waits = ErrorCodes.NoLeader, Rejected = ErrorCodes.InvalidRequest;
 
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(500);
 
@@ -21,10 +21,10 @@ public sealed class OutageCases
         (ReadPolicy.EventualConsistency, true, null, Served, Waits, Served, Waits),
         (ReadPolicy.EventualConsistency, true, ReadConsistency.Linearizable, Waits, Waits, Waits, Waits),
         (ReadPolicy.LinearizableRead, false, ReadConsistency.Linearizable, Waits, Waits, Waits, Waits),
-        (ReadPolicy.LinearizableRead, false, ReadConsistency.Eventual, Waits, Waits, Refused, Served),
+        (ReadPolicy.LinearizableRead, false, ReadConsistency.Eventual, Waits, Waits, Rejected, Served),
         (ReadPolicy.EventualConsistency, false, null, Served, Served, Served, Waits),
         (ReadPolicy.EventualConsistency, false, ReadConsistency.Eventual, Served, Served, Served, Served),
-        (ReadPolicy.EventualConsistency, false, ReadConsistency.Linearizable, Served, Served, Refused, Waits),
+        (ReadPolicy.EventualConsistency, false, ReadConsistency.Linearizable, Served, Served, Rejected, Waits),
     ];
 
     [Fact]
@@ -69,13 +69,13 @@ public sealed class OutageCases
         await cluster.Nodes.StopNodeAsync(3 - left.NodeId);
         (string Key, string Outcome)[] doubtful = await WriteAsync();
         await RealCluster.UntilAsync(() => Task.FromResult(!left.IsLeader));
-        (string Key, string Outcome)[] refused = await WriteAsync();
+        (string Key, string Outcome)[] rejected = await WriteAsync();
         EmbeddedEngine back = await cluster.Nodes.StartNodeAsync(3 - left.NodeId);
         await UntilServedAsync();
 
         Assert.Empty(doubtful.Select(write => write.Outcome).Except([ErrorCodes.UnknownOutcome, ErrorCodes.NoLeader]));
-        Assert.All(refused, write => Assert.Equal(ErrorCodes.NoLeader, write.Outcome));
-        foreach ((string key, _) in doubtful.Concat(refused).Where(write => write.Outcome == ErrorCodes.NoLeader)) Assert.Null(await back.Client.GetAsync(key));
+        Assert.All(rejected, write => Assert.Equal(ErrorCodes.NoLeader, write.Outcome));
+        foreach ((string key, _) in doubtful.Concat(rejected).Where(write => write.Outcome == ErrorCodes.NoLeader)) Assert.Null(await back.Client.GetAsync(key));
 
         Task UntilServedAsync() => Task.WhenAll(stores.Select(store => RealCluster.UntilAsync(async () => await store.PutAsync("served", "v").OutcomeAsync() == Ok)));
 

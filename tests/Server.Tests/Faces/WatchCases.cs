@@ -60,12 +60,12 @@ public sealed class WatchCases(ThreeNodes cluster)
 
         await ExpectAsync(kept, (oldest, "Put =2"));
         await ExpectAsync(waiting, (reached, "Put =3"));
-        RevisionCompactedException refusal = await Assert.ThrowsAsync<RevisionCompactedException>(async () =>
+        RevisionCompactedException rejection = await Assert.ThrowsAsync<RevisionCompactedException>(async () =>
         {
             await using Watching late = await Watching.BeginAsync(store, _at, new() { FromRevision = gone });
             await late.NextAsync();
         });
-        Assert.Equal(oldest, refusal.CompactRevision);
+        Assert.Equal(oldest, rejection.CompactRevision);
     }
 
     private async Task ExpectAsync(Watching watch, params (long Revision, string Events)[] batches)

@@ -16,7 +16,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("handshake", WireTargets.HelloSamples, WireTargets.ParseHello) { HasOwnPropertyTest = true },
         new("login", WireTargets.LoginSamples, WireTargets.ParseLogin),
         new("service-reads", WireTargets.ServiceReadSamples, WireTargets.ParseServiceRead),
-        new("refusal", WireTargets.RefusalSamples, WireTargets.ParseRefusal),
+        new("refusal", WireTargets.RejectionSamples, WireTargets.ParseRejection),
         new("token", RequestTargets.TokenSamples, RequestTargets.ParseToken),
         new("http-query", RequestTargets.QuerySamples, RequestTargets.ParseQuery),
         new("http-body", RequestTargets.BodySamples, RequestTargets.ParseBody),
@@ -47,16 +47,16 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         return isValue;
     }
 
-    /// <summary>Runs a parser that rejects input by throwing <typeparamref name="TRefusal"/>, and returns whether it accepted.</summary>
-    public static bool Passes<TRefusal>(Action parse)
-        where TRefusal : Exception
+    /// <summary>Runs a parser that rejects input by throwing <typeparamref name="TRejection"/>, and returns whether it accepted.</summary>
+    public static bool Passes<TRejection>(Action parse)
+        where TRejection : Exception
     {
         try
         {
             parse();
             return true;
         }
-        catch (TRefusal)
+        catch (TRejection)
         {
             return false;
         }

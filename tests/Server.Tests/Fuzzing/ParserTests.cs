@@ -35,18 +35,18 @@ public sealed class ParserTests
         byte[][] samples = [.. target.Samples()];
         var random = new Random(1);
         byte[] input = [];
-        int refused = 0;
+        int rejected = 0;
         Exception? failure = await Record.ExceptionAsync(() => Task.Run(() =>
         {
             for (int round = 0; round < Mutations; round++)
             {
                 input = samples[round % samples.Length];
                 for (int changes = random.Next(1, 4); changes > 0 && input.Length > 0; changes--) input = Mutate(input, random);
-                if (!target.Run(input)) refused++;
+                if (!target.Run(input)) rejected++;
             }
         }).WaitAsync(Patience));
         Assert.True(failure is null, $"The input {Convert.ToHexString(input)} ends in {failure}");
-        Assert.InRange(refused, 1, Mutations - 1);
+        Assert.InRange(rejected, 1, Mutations - 1);
     }
 
     private static byte[] Mutate(byte[] input, Random random)

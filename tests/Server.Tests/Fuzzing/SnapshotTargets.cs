@@ -76,7 +76,7 @@ internal static class SnapshotTargets
         if (!verifier.IsWhole) throw new InvalidDataException(verifier.Damage[0]);
         foreach (long bump in (long[])[0, 1000])
         {
-            if (RevisionBump.RejectionOf(bump, verifier.Last.Index) is { } refusal) throw new InvalidDataException(refusal);
+            if (RevisionBump.RejectionOf(bump, verifier.Last.Index) is { } rejection) throw new InvalidDataException(rejection);
             using var source = new MemoryStream(file);
             using var disk = new MemoryDisk();
             BackupRestore.Restore(source, verifier.Id, disk, "db", new KeyValueStore(), bump);

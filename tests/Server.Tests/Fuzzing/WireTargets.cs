@@ -71,10 +71,10 @@ internal static class WireTargets
 
     public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceResponse.TryRead(input) is not null;
 
-    public static IEnumerable<byte[]> RefusalSamples() =>
+    public static IEnumerable<byte[]> RejectionSamples() =>
         [Rejection.ServicesNeedUpgrade.Encode(), (Rejection.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
 
-    public static bool ParseRefusal(byte[] input) => RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } refusal && refusal.ToException().Code != "";
+    public static bool ParseRejection(byte[] input) => RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } rejection && rejection.ToException().Code != "";
 
     private static IEnumerable<byte[]> Golden(bool hellos)
     {

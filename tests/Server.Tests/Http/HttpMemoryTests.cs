@@ -19,9 +19,9 @@ public sealed class HttpMemoryTests
         var first = new Pipe();
         await first.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(new string(' ', 59_000)));
         Task<RequestBody> reading = Read(first, 60_000);
-        ApiException refused = await Assert.ThrowsAsync<ApiException>(() => Read(new Pipe(), 60_000));
-        Assert.Equal(StatusCodes.Status429TooManyRequests, refused.Error.Status);
-        Assert.True(refused.Error.IsWorthRetrying);
+        ApiException rejected = await Assert.ThrowsAsync<ApiException>(() => Read(new Pipe(), 60_000));
+        Assert.Equal(StatusCodes.Status429TooManyRequests, rejected.Error.Status);
+        Assert.True(rejected.Error.IsWorthRetrying);
         await Send(first, """{"key":"a"}""");
         RequestBody read = await reading;
         Assert.Equal("a"u8, read.Key.Span);
@@ -50,8 +50,8 @@ public sealed class HttpMemoryTests
         Assert.Equal(0, _memory.Held);
         await first.Writer.WriteAsync(new byte[59_000]);
         await second.Writer.WriteAsync(new byte[59_000]);
-        Task refused = await Task.WhenAny(reading).WaitAsync(TimeSpan.FromSeconds(60));
-        Assert.True((await Assert.ThrowsAsync<ApiException>(() => refused)).Error.IsWorthRetrying);
+        Task rejected = await Task.WhenAny(reading).WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.True((await Assert.ThrowsAsync<ApiException>(() => rejected)).Error.IsWorthRetrying);
     }
 
     private static async Task Send(Pipe body, string text)

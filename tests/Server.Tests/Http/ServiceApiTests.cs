@@ -36,10 +36,10 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     {
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "\"order-7\""));
         Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "order-7"));
-        string refusal = await SendAsync("shop/Buy", "{'item':'jam'}", key: "order-7");
-        Assert.Contains("first command was applied", refusal, StringComparison.Ordinal);
-        Assert.DoesNotContain("Nothing was", refusal, StringComparison.OrdinalIgnoreCase);
-        Assert.DoesNotContain("was not executed", refusal, StringComparison.Ordinal);
+        string rejection = await SendAsync("shop/Buy", "{'item':'jam'}", key: "order-7");
+        Assert.Contains("first command was applied", rejection, StringComparison.Ordinal);
+        Assert.DoesNotContain("Nothing was", rejection, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("was not executed", rejection, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,9 +98,9 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         _http.DefaultRequestHeaders.Add("Authorization", (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString());
         foreach ((string path, string? body) in ((string, string?)[])[("Buy", "{}"), ("CountOf", "{}"), ("Restock", "{}"), ("events", null)])
         {
-            string refusal = await SendAsync($"shop/{path}", body);
-            Assert.StartsWith("403", refusal, StringComparison.Ordinal);
-            Assert.Equal(refusal.Replace("shop", "bank", StringComparison.Ordinal), await SendAsync($"bank/{path}", body));
+            string rejection = await SendAsync($"shop/{path}", body);
+            Assert.StartsWith("403", rejection, StringComparison.Ordinal);
+            Assert.Equal(rejection.Replace("shop", "bank", StringComparison.Ordinal), await SendAsync($"bank/{path}", body));
         }
 
         await auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Commands, "Buy");

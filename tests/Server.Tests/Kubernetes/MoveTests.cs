@@ -58,7 +58,7 @@ public sealed class MoveTests : IDisposable
         Assert.Equal(HttpStatusCode.NotFound, await returned.Client.StatusOfAsync($"{Objects.Events}/on-etcd"));
 
         // A controller that kept running still holds DEngine's versions. It must be made to read again.
-        await ApiClient.AssertRefusedAsync(HttpStatusCode.Conflict, returned.Client.UpdateAsync(Objects.ConfigMaps, after[0].Labelled("stale")));
+        await ApiClient.AssertRejectedAsync(HttpStatusCode.Conflict, returned.Client.UpdateAsync(Objects.ConfigMaps, after[0].Labelled("stale")));
         foreach (string collection in new[] { Objects.ConfigMaps, Objects.Events })
         {
             await using ObjectWatch stale = await returned.Client.WatchAsync(collection, versionOfDEngine);

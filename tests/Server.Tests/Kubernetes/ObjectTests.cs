@@ -17,15 +17,15 @@ public sealed class ObjectTests(ControlPlane plane) : IClassFixture<ControlPlane
     {
         const string Path = $"{Objects.ConfigMaps}/plain";
         JsonNode created = await Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("plain", "first"));
-        await ApiClient.AssertRefusedAsync(HttpStatusCode.Conflict, Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("plain", "second")));
+        await ApiClient.AssertRejectedAsync(HttpStatusCode.Conflict, Api.CreateAsync(Objects.ConfigMaps, Objects.WithData("plain", "second")));
 
         JsonNode updated = await Api.UpdateAsync(Objects.ConfigMaps, created.Labelled("new"));
-        await ApiClient.AssertRefusedAsync(HttpStatusCode.Conflict, Api.UpdateAsync(Objects.ConfigMaps, created.Labelled("stale")));
+        await ApiClient.AssertRejectedAsync(HttpStatusCode.Conflict, Api.UpdateAsync(Objects.ConfigMaps, created.Labelled("stale")));
         Assert.True(updated.Version() > created.Version());
         Assert.Equal(updated.ToJsonString(), (await Api.GetAsync(Path)).ToJsonString());
 
         await Api.DeleteAsync(Path);
-        await ApiClient.AssertRefusedAsync(HttpStatusCode.NotFound, Api.GetAsync(Path));
+        await ApiClient.AssertRejectedAsync(HttpStatusCode.NotFound, Api.GetAsync(Path));
     }
 
     [FactWith(ApiServer.Program)]
@@ -38,7 +38,7 @@ public sealed class ObjectTests(ControlPlane plane) : IClassFixture<ControlPlane
             await Task.WhenAny(Task.WhenAll(updates));
 
             item = await Assert.Single(updates, update => update.IsCompletedSuccessfully);
-            foreach (Task lost in updates.Where(update => update.IsFaulted)) await ApiClient.AssertRefusedAsync(HttpStatusCode.Conflict, lost);
+            foreach (Task lost in updates.Where(update => update.IsFaulted)) await ApiClient.AssertRejectedAsync(HttpStatusCode.Conflict, lost);
         }
     }
 

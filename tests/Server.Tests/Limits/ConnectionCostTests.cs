@@ -28,7 +28,7 @@ public sealed class ConnectionCostTests
 
             for (int call = 0; call < calls; call++) await WatchAsync(new Watch.WatchClient(channel).Watch(headers));
 
-            await GrpcNode.RefusedAsync(
+            await GrpcNode.AssertRejectedAsync(
                 StatusCode.ResourceExhausted, "etcdserver: too many requests", () => new KV.KVClient(channel).RangeAsync(GrpcNode.Prefix("k")).ResponseAsync);
         });
 

@@ -64,8 +64,8 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         Start(1, files: 400);
         await _cluster.UntilLoggedAsync(1, "listens on");
         await using Flood flood = await Flood.StartAsync(_cluster.Addresses[0], 108, _ => Flood.Hello(0));
-        using HttpResponseMessage refused = await _http.GetAsync(new Uri($"http://{_cluster.Addresses[0]}/get?key=a"));
-        Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (refused.StatusCode, refused.Headers.RetryAfter?.Delta));
+        using HttpResponseMessage rejected = await _http.GetAsync(new Uri($"http://{_cluster.Addresses[0]}/get?key=a"));
+        Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (rejected.StatusCode, rejected.Headers.RetryAfter?.Delta));
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [_cluster.Addresses[0]], RequestTimeout = TimeSpan.FromSeconds(2) });
         NoLeaderException told = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
         Assert.Matches("has reached its (connection limit|limit on connections)", told.Message);

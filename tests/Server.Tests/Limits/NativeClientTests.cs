@@ -24,13 +24,13 @@ public sealed class NativeClientTests
 
         await cluster[1].TerminateAsync();
         cluster.Start(1, "env", "DENGINE__RAFT__LIMITS__MAX_VALUE_BYTES=1000");
-        Task[] refused =
+        Task[] rejected =
         [
             bold.GetAsync(_key).AsTask(), bold.ScanAsync(_key).AsTask(),
             bold.PutAsync(_key, new byte[8 << 20]).AsTask(), bold.GetAsync(new byte[9000]).AsTask(),
         ];
         Assert.Equal("1", (await bold.GetAsync("first"))?.ValueText);
-        foreach (Task request in refused) await Assert.ThrowsAsync<InvalidRequestException>(() => request);
+        foreach (Task request in rejected) await Assert.ThrowsAsync<InvalidRequestException>(() => request);
     }
 
     [Fact]

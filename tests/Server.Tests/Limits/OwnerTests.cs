@@ -31,11 +31,11 @@ public sealed class OwnerTests : IDisposable
     {
         await LeakAsync(cluster, "noisy");
 
-        DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(
+        DEngineException rejection = await Assert.ThrowsAnyAsync<DEngineException>(
             () => cluster.Connect(face, user: "noisy", timeout: TimeSpan.FromSeconds(1)).PutAsync("own/k", "v").AsTask());
 
         // A native client tries other nodes until its timeout expires.
-        Assert.Equal(face == Face.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, refusal.Code);
+        Assert.Equal(face == Face.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, rejection.Code);
         await cluster.Connect(face, user: "app").PutAsync("own/k", "v");
         await cluster.Connect(face, user: "root").PutAsync("k", "v");
         Assert.InRange(cluster.Leader.Metrics.ClientConnections, 1, Places);
@@ -180,7 +180,7 @@ public sealed class OwnerTests : IDisposable
         {
             Lease.LeaseClient leases = new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
             Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
-            RpcException refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+            RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             {
                 while (true)
                 {
@@ -189,7 +189,7 @@ public sealed class OwnerTests : IDisposable
                     await stream.ResponseStream.MoveNext(CancellationToken.None);
                 }
             });
-            Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+            Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
 
             await cluster.Connect(Face.Grpc, user: newcomer).PutAsync("own/k", "v");
         });

@@ -8,7 +8,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Limits;
 
-public sealed class RefusalTests
+public sealed class RejectionTests
 {
     /// <summary>The verb that makes this program run a node, and a thread that throws once the file in the next argument exists.</summary>
     public const string ThrowingVerb = "throw-beside-node";
@@ -27,7 +27,7 @@ public sealed class RefusalTests
     public async Task An_exception_in_any_thread_is_logged_and_shuts_the_node_down_gracefully()
     {
         using RealCluster cluster = new(nodes: 1);
-        cluster.Start(1, "env", "LOG_LEVEL=info", "dotnet", typeof(RefusalTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
+        cluster.Start(1, "env", "LOG_LEVEL=info", "dotnet", typeof(RejectionTests).Assembly.Location, ThrowingVerb, cluster.DataOf(9));
         await cluster.PutAsync("a", "1");
         await File.WriteAllTextAsync(cluster.DataOf(9), "");
         Assert.Equal(70, await cluster[1].WaitForExitAsync());

@@ -27,12 +27,12 @@ public sealed class StrangerRoomTests
             using HttpClient stranger = ClientOf(cluster);
             if (sharesConnectionWithUser) await LogInAsync(stranger);
             using CancellationTokenSource end = new();
-            List<Task<bool>> refusals = [];
-            while (refusals.Count < RequestsMax && !IsFull())
+            List<Task<bool>> rejections = [];
+            while (rejections.Count < RequestsMax && !IsFull())
             {
                 UnfinishedBody body = new(isGrpc: !path.StartsWith("/v3", StringComparison.Ordinal));
-                refusals.Add(IsRefusedAsync(stranger, path, body, end.Token));
-                await Task.WhenAny(body.Sent, refusals[^1]);
+                rejections.Add(IsRejectedAsync(stranger, path, body, end.Token));
+                await Task.WhenAny(body.Sent, rejections[^1]);
             }
 
             await Waiting.UntilAsync(IsFull);
@@ -40,7 +40,7 @@ public sealed class StrangerRoomTests
             foreach (Face face in (Face[])[Face.Http, Face.Grpc, Face.Gateway]) await cluster.Connect(face, user: "root").PutAsync("key", new string('v', 600_000));
             await end.CancelAsync();
 
-            bool IsFull() => refusals.Exists(static refusal => refusal is { IsCompletedSuccessfully: true, Result: true });
+            bool IsFull() => rejections.Exists(static rejection => rejection is { IsCompletedSuccessfully: true, Result: true });
         });
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class StrangerRoomTests
         return await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
     }
 
-    private static async Task<bool> IsRefusedAsync(HttpClient client, string path, HttpContent body, CancellationToken cancellationToken)
+    private static async Task<bool> IsRejectedAsync(HttpClient client, string path, HttpContent body, CancellationToken cancellationToken)
     {
         using HttpResponseMessage answer = await PostAsync(client, path, body, cancellationToken);
         return answer.StatusCode == HttpStatusCode.TooManyRequests

@@ -26,9 +26,9 @@ public sealed class AcceptedLossTests
         cluster.Start(2);
         await cluster.UntilLoggedAsync(1, "a snapshot that it depends on, is corrupted or missing");
         await cluster.UntilLoggedAsync(1, "dengine accept-loss");
-        Session refused = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("node 3 has not responded since this node started", refused.Error, StringComparison.Ordinal);
+        Session rejected = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("node 3 has not responded since this node started", rejected.Error, StringComparison.Ordinal);
         Session accepted = await Session.Run("accept-loss", "--yes", "--give-up", "3", "--wait", "--endpoints", cluster.Addresses[0]);
         Assert.Equal((0, ""), (accepted.ExitCode, accepted.Error));
         await cluster.LeaderAsync();

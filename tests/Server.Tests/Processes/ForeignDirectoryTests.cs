@@ -140,9 +140,9 @@ public sealed class ForeignDirectoryTests : IDisposable
         await Waiting.UntilAsync(() => cluster.HasLogged(3, "a different cluster history") && cluster.HasLogged(1, "a different cluster history"));
         await DoesNotServeAsync(cluster, 3);
 
-        Session refused = await cluster.Run("replace", "3");
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("a different cluster history", refused.Error, StringComparison.Ordinal);
+        Session rejected = await cluster.Run("replace", "3");
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("a different cluster history", rejected.Error, StringComparison.Ordinal);
         await cluster.PutAsync("x", "newer");
         Assert.False(cluster[1].HasExited || cluster[2].HasExited || cluster[3].HasExited);
 
@@ -208,9 +208,9 @@ public sealed class ForeignDirectoryTests : IDisposable
         await cluster[third].SignalAsync("CONT");
         await cluster.PutAsync("y", "2");
 
-        Session refused = await cluster.Run("replace", $"{node}");
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("an older image", refused.Error, StringComparison.Ordinal);
+        Session rejected = await cluster.Run("replace", $"{node}");
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("an older image", rejected.Error, StringComparison.Ordinal);
         Assert.Equal(0, await cluster[node].TerminateAsync());
         await ResetAsync(cluster, node);
         await ReplaceAsync(cluster, node);

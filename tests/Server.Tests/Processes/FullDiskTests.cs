@@ -35,8 +35,8 @@ public sealed class FullDiskTests : IDisposable
         await Waiting.UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > 0);
 
         disk.Fill(cluster[1], leftBytes: 1 << 20);
-        (HttpStatusCode Status, string Body) refused = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
-        JsonElement error = JsonDocument.Parse(refused.Body).RootElement;
+        (HttpStatusCode Status, string Body) rejected = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
+        JsonElement error = JsonDocument.Parse(rejected.Body).RootElement;
         Assert.Equal("storage_full", error.GetProperty("error").GetString());
         Assert.Contains("free space on the volume", error.GetProperty("message").GetString(), StringComparison.OrdinalIgnoreCase);
         await cluster.UntilLoggedAsync(1, "The disk is full");

@@ -189,13 +189,13 @@ public sealed class FullStoreTests : IDisposable
     private async Task<int> FillAsync(RealCluster cluster, Func<int, (string Path, object Body)> write)
     {
         int count = 0;
-        for (int refusals = 0; refusals < 20;)
+        for (int rejections = 0; rejections < 20;)
         {
             (string path, object body) = write(count);
             (HttpStatusCode status, JsonElement answer) = await PostAsync(cluster, 1, path, body);
             Assert.True(status is HttpStatusCode.OK or >= HttpStatusCode.TooManyRequests, answer.ToString());
-            if (status == HttpStatusCode.OK) (count, refusals) = (count + 1, 0);
-            if (status == HttpStatusCode.InsufficientStorage) refusals++;
+            if (status == HttpStatusCode.OK) (count, rejections) = (count + 1, 0);
+            if (status == HttpStatusCode.InsufficientStorage) rejections++;
             if (status != HttpStatusCode.OK) await Task.Delay(50);
             Assert.True(count < 1000, "the store has taken more than its volume holds");
         }

@@ -106,14 +106,14 @@ public sealed class GarbageTests(ITestOutputHelper output)
             await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
 
             // The cluster accepts writes during several more connection attempts.
-            int refused = toFirst.Pipes.Count;
+            int rejected = toFirst.Pipes.Count;
             await Waiting.UntilAsync(async () =>
             {
                 Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
-                return toFirst.Pipes.Count > refused + 3;
+                return toFirst.Pipes.Count > rejected + 3;
             });
-            string refusal = Assert.Single(LinesWith(stranger.Said, "rejected this node"));
-            Assert.Contains("it belongs to cluster \"dengine\"", refusal, StringComparison.Ordinal);
+            string rejection = Assert.Single(LinesWith(stranger.Said, "rejected this node"));
+            Assert.Contains("it belongs to cluster \"dengine\"", rejection, StringComparison.Ordinal);
             string closed = Assert.Single(LinesWith(cluster[1].Said, "Closed a connection from 127.0.0.1"));
             Assert.Contains("expects cluster \"another\"", closed, StringComparison.Ordinal);
             output.WriteLine(stranger.Said);

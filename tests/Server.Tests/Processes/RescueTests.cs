@@ -112,7 +112,7 @@ public sealed class RescueTests
     [Theory]
     [InlineData("memory", "This file is a node's internal snapshot")]
     [InlineData("paged", "This file is a checkpoint")]
-    public async Task A_nodes_internal_snapshot_is_restored_only_by_saving_it_as_a_backup_first(string state, string refusal)
+    public async Task A_nodes_internal_snapshot_is_restored_only_by_saving_it_as_a_backup_first(string state, string rejection)
     {
         using RealCluster cluster = await StartWithSnapshotAsync("wal", state);
         string own = Directory.GetFiles(cluster.DataOf(1), "*.snap").Max()!;
@@ -120,9 +120,9 @@ public sealed class RescueTests
         File.Move(own, aside);
         foreach (string page in Directory.GetFiles(cluster.DataOf(1), "*.page")) File.Move(page, Path.Combine(cluster.DataOf(8), Path.GetFileName(page)));
         Directory.Delete(cluster.DataOf(1), recursive: true);
-        Session refused = await Session.Run("snapshot", "restore", aside, "--config", cluster.Configure(1));
-        Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains(refusal, refused.Error, StringComparison.Ordinal);
+        Session rejected = await Session.Run("snapshot", "restore", aside, "--config", cluster.Configure(1));
+        Assert.NotEqual(0, rejected.ExitCode);
+        Assert.Contains(rejection, rejected.Error, StringComparison.Ordinal);
 
         await Session.Run("snapshot", "save", cluster.DataOf(9), "--data-dir", cluster.DataOf(8));
         Assert.Equal(0, (await Session.Run("snapshot", "restore", cluster.DataOf(9), "--config", cluster.Configure(1))).ExitCode);

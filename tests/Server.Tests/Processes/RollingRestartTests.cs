@@ -83,7 +83,7 @@ public sealed class RollingRestartTests
                 using HttpResponseMessage answer = await http.SendAsync(put);
                 Assert.DoesNotContain("still starting", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             }
-            catch (HttpRequestException refused) when (WasNotTaken(refused))
+            catch (HttpRequestException rejected) when (WasNotTaken(rejected))
             {
                 await Task.Delay(1);
                 await PutAsync();

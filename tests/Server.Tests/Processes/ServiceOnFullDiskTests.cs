@@ -43,16 +43,16 @@ public sealed class ServiceOnFullDiskTests
 
         // A put that is admitted before the node has measured the disk again waits for space, and is not rejected.
         await Waiting.UntilAsync(() => engine.Metrics.RejectsKeys);
-        string?[] refusals =
+        string?[] rejections =
         [
-            await RefusalAsync(client.PutAsync("key", "value")),
-            await RefusalAsync(engine.Service("shop").SendAsync(new Shop.Buy("jam"))),
-            await RefusalAsync(client.Service("shop").SendAsync(new Shop.Buy("jam"))),
+            await RejectionAsync(client.PutAsync("key", "value")),
+            await RejectionAsync(engine.Service("shop").SendAsync(new Shop.Buy("jam"))),
+            await RejectionAsync(client.Service("shop").SendAsync(new Shop.Buy("jam"))),
         ];
-        Assert.All(refusals, refusal => Assert.StartsWith(cause, refusal, StringComparison.Ordinal));
+        Assert.All(rejections, rejection => Assert.StartsWith(cause, rejection, StringComparison.Ordinal));
 
         File.Delete(filler);
-        await Waiting.UntilAsync(async () => await RefusalAsync(client.Service("shop").SendAsync(new Shop.Buy("jam"))) is null);
+        await Waiting.UntilAsync(async () => await RejectionAsync(client.Service("shop").SendAsync(new Shop.Buy("jam"))) is null);
         Assert.Equal(1, await client.Service("shop").QueryAsync(new Shop.CountOf("jam")));
         return 0;
     }
@@ -71,12 +71,12 @@ public sealed class ServiceOnFullDiskTests
 
         await File.WriteAllBytesAsync(Path.Combine(volume, "filler"), new byte[new DriveInfo(volume).AvailableFreeSpace - (3 << 20)]);
         await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.RejectsKeys));
-        Assert.StartsWith(OfFollowers, await RefusalAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
+        Assert.StartsWith(OfFollowers, await RejectionAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
         Assert.Equal(0, await pile.SendAsync(new Pile.Clear()));
         return 0;
     }
 
-    private static async Task<string?> RefusalAsync<T>(ValueTask<T> write) =>
+    private static async Task<string?> RejectionAsync<T>(ValueTask<T> write) =>
         await Record.ExceptionAsync(write.AsTask) is { } error ? Assert.IsType<StorageFullException>(error).Message : null;
 
     private static async Task RunAsync(FeatureLevel level, string cause)

@@ -39,13 +39,13 @@ public sealed class OwnQuotaTests
         async cluster =>
         {
             IKeyValueClient app = cluster.Connect(face, user: "app");
-            List<Task> refused = [app.PutAsync("own/keys/k", "v").AsTask(), app.PutAsync("own/bytes/k", "v").AsTask()];
+            List<Task> rejected = [app.PutAsync("own/keys/k", "v").AsTask(), app.PutAsync("own/bytes/k", "v").AsTask()];
 
             // The embedding application is not a user, so the lease quota does not apply to it.
-            if (face != Face.Embedded) refused.Add(app.GrantLeaseAsync(TimeSpan.FromHours(1)).AsTask());
+            if (face != Face.Embedded) rejected.Add(app.GrantLeaseAsync(TimeSpan.FromHours(1)).AsTask());
 
-            foreach (Task request in refused) Assert.NotNull(await Record.ExceptionAsync(() => request));
-            await Waiting.UntilAsync(() => ErrorsOf(cluster).Sum(static series => series.Count) == refused.Count);
+            foreach (Task request in rejected) Assert.NotNull(await Record.ExceptionAsync(() => request));
+            await Waiting.UntilAsync(() => ErrorsOf(cluster).Sum(static series => series.Count) == rejected.Count);
             Assert.All(ErrorsOf(cluster), static series => Assert.Equal(RequestOutcome.Quota, series.Outcome));
         });
 

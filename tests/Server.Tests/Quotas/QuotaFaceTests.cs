@@ -62,9 +62,9 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [InlineData("lease revoke 7 --owner app", "exactly one of a lease ID")]
     public async Task A_usage_error_reports_what_is_wrong(string command, string reason)
     {
-        Session refused = await RunAsync($"{command} {Root}");
-        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
-        Assert.Equal(2, refused.ExitCode);
+        Session rejected = await RunAsync($"{command} {Root}");
+        Assert.Contains(reason, rejected.Error, StringComparison.Ordinal);
+        Assert.Equal(2, rejected.ExitCode);
     }
 
     [Fact]
@@ -89,9 +89,9 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
 
         foreach (IKeyValueClient client in (IKeyValueClient[])[node.Engine.Client, native])
             Assert.Contains(Named, (await Assert.ThrowsAsync<StorageFullException>(() => client.PutAsync("full/k", "v").AsTask())).Message, StringComparison.Ordinal);
-        AssertRefused(507, Named, await node.SendAsync("/put", "{'key':'full/k','value':'v'}", token));
-        AssertRefused(429, Named, await node.SendAsync("/v3/kv/put", put, token));
-        AssertRefused(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
+        AssertRejected(507, Named, await node.SendAsync("/put", "{'key':'full/k','value':'v'}", token));
+        AssertRejected(429, Named, await node.SendAsync("/v3/kv/put", put, token));
+        AssertRejected(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
         await Waiting.UntilAsync(async () => (await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n')
             .Count(line => line.Contains("etcdserverpb.KV/Put", StringComparison.Ordinal)
                 && line.Contains("outcome=\"quota\"", StringComparison.Ordinal)) >= 2);
@@ -108,15 +108,15 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         await Task.WhenAll(
             UntilNamedAsync(async () => (await Record.ExceptionAsync(() => native.GetAsync("fast/k").AsTask()) as OverloadedException)?.Message),
             UntilNamedAsync(async () => (await Record.ExceptionAsync(() => native.PutAsync("fast/k", "v").AsTask()) as OverloadedException)?.Message),
-            UntilNamedAsync(() => RefusalWithPauseAsync("/get?key=fast/k", json: null)),
-            UntilNamedAsync(() => RefusalWithPauseAsync("/put", "{'key':'fast/k','value':'v'}")),
-            UntilNamedAsync(() => RefusalWithPauseAsync("/v3/kv/range", key)),
+            UntilNamedAsync(() => RejectionWithPauseAsync("/get?key=fast/k", json: null)),
+            UntilNamedAsync(() => RejectionWithPauseAsync("/put", "{'key':'fast/k','value':'v'}")),
+            UntilNamedAsync(() => RejectionWithPauseAsync("/v3/kv/range", key)),
             UntilNamedAsync(async () => await node.CallAsync("/etcdserverpb.KV/Put", key, token) is (8, var text) ? text : null));
 
-        static Task UntilNamedAsync(Func<Task<string?>> refusal) => Waiting.UntilAsync(async () =>
-            (await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => refusal()))).Any(text => text?.Contains(Named, StringComparison.Ordinal) == true));
+        static Task UntilNamedAsync(Func<Task<string?>> rejection) => Waiting.UntilAsync(async () =>
+            (await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => rejection()))).Any(text => text?.Contains(Named, StringComparison.Ordinal) == true));
 
-        async Task<string?> RefusalWithPauseAsync(string path, string? json)
+        async Task<string?> RejectionWithPauseAsync(string path, string? json)
         {
             using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
             (request.Content, request.Headers.Authorization) = (json is null ? null : new StringContent(json.Replace('\'', '"')), new AuthenticationHeaderValue("Bearer", token));
@@ -160,11 +160,11 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         Caller caller = await LimitedAsync("sly");
         TxnOperation delete = Txn.Delete("sly/none");
 
-        Assert.Equal(0, await CountRefusedAsync(Txn.If(Txn.Exists("sly/k")).Then(delete).Else(Txn.Get("sly/k"))));
-        Assert.InRange(await CountRefusedAsync(Txn.Do(delete, Txn.Do(Txn.Get(KeyRange.Prefix("sly/"))))), 1, 20);
-        Assert.InRange(await CountRefusedAsync(Txn.If(Txn.Exists(KeyRange.Prefix("sly/"))).Then(delete)), 1, 20);
+        Assert.Equal(0, await CountRejectedAsync(Txn.If(Txn.Exists("sly/k")).Then(delete).Else(Txn.Get("sly/k"))));
+        Assert.InRange(await CountRejectedAsync(Txn.Do(delete, Txn.Do(Txn.Get(KeyRange.Prefix("sly/"))))), 1, 20);
+        Assert.InRange(await CountRejectedAsync(Txn.If(Txn.Exists(KeyRange.Prefix("sly/"))).Then(delete)), 1, 20);
 
-        async Task<int> CountRefusedAsync(Txn transaction) =>
+        async Task<int> CountRejectedAsync(Txn transaction) =>
             (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask())))).OfType<OverloadedException>().Count();
     }
 
@@ -190,7 +190,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.True(await store.RevokeLeaseAsync(owned));
     }
 
-    private static void AssertRefused(int status, string text, (int Status, string Text) answer)
+    private static void AssertRejected(int status, string text, (int Status, string Text) answer)
     {
         Assert.Contains(text, answer.Text, StringComparison.Ordinal);
         Assert.Equal(status, answer.Status);

@@ -42,8 +42,8 @@ public sealed class RollingUpdateTests
 
             // An entry that the released node cannot apply would make its state diverge.
             await using DEngineClient first = cluster.Connect(1);
-            var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => first.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
-            Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
+            var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => first.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
+            Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
 
             await UpgradeForGoodAsync(cluster, Levels[release]);
         });
@@ -136,10 +136,10 @@ public sealed class RollingUpdateTests
         await cluster.StopAsync(3);
         Directory.Delete(nodes.DataOf(3), recursive: true);
         cluster.StartReleased(3);
-        string refusal = "";
+        string rejection = "";
         await Waiting.UntilAsync(
-            async () => (refusal = (await nodes.Run("replace", "3")).Error).Contains(Needed, StringComparison.Ordinal),
-            () => string.Join(Environment.NewLine, refusal, nodes[1].Said, nodes[2].Said, nodes[3].Said));
+            async () => (rejection = (await nodes.Run("replace", "3")).Error).Contains(Needed, StringComparison.Ordinal),
+            () => string.Join(Environment.NewLine, rejection, nodes[1].Said, nodes[2].Said, nodes[3].Said));
         await nodes.PutAsync("second", "2");
         await cluster.StopAsync(3);
         nodes.Start(3);

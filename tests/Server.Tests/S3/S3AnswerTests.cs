@@ -22,9 +22,9 @@ public sealed class S3AnswerTests
     [InlineData("s3://backups/a?endpoint=http://127.0.0.1?token=hunter2", "endpoint is not")]
     public void An_invalid_address_is_rejected_without_echoing_it(string location, string words)
     {
-        string refusal = Assert.Throws<ArgumentException>(() => new BackupArchive(location, Services)).Message;
-        Assert.Contains(words, refusal, StringComparison.Ordinal);
-        Assert.DoesNotContain("hunter2", refusal, StringComparison.Ordinal);
+        string rejection = Assert.Throws<ArgumentException>(() => new BackupArchive(location, Services)).Message;
+        Assert.Contains(words, rejection, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", rejection, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -130,9 +130,9 @@ public sealed class StoreApiTests(ServedNode node)
     public async Task An_invalid_time_to_live_is_rejected_with_the_limits(string text)
     {
         string put = $"{{'key':'never','value':'v','ttl_secs':{text}}}";
-        await AssertRefused("/put", put, "ttl_secs must be a number of seconds from 0.1 to 9000000000");
-        await AssertRefused("/txn", $"{{'success':[{{'put':{put}}}]}}", "success[0].put.ttl_secs must be");
-        await AssertRefused("/lease/grant", $"{{'ttl_secs':{text}}}", "ttl_secs must be");
+        await AssertRejected("/put", put, "ttl_secs must be a number of seconds from 0.1 to 9000000000");
+        await AssertRejected("/txn", $"{{'success':[{{'put':{put}}}]}}", "success[0].put.ttl_secs must be");
+        await AssertRejected("/lease/grant", $"{{'ttl_secs':{text}}}", "ttl_secs must be");
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'==','value':1}]}", "compare[0].op must be =, !=, < or >")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'=','value':1.5}]}", "compare[0].value must be a whole number")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'value','op':'='}]}", "compare[0].value is missing")]
-    public Task An_invalid_body_is_rejected_with_the_field(string path, string body, string reason) => AssertRefused(path, body, reason);
+    public Task An_invalid_body_is_rejected_with_the_field(string path, string body, string reason) => AssertRejected(path, body, reason);
 
     [Theory]
     [InlineData("/get?key=k&revision=-1", "revision must be")]
@@ -167,7 +167,7 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("/watch", "key is missing")]
     [InlineData("/watch?key=k&from_revision=now", "from_revision must be")]
     [InlineData("/lease?id=abc", "must be a lease ID")]
-    public async Task An_invalid_query_is_rejected_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
+    public async Task An_invalid_query_is_rejected_with_the_parameter(string query, string reason) => AssertRejected(await node.Get(query), reason);
 
     [Fact]
     public async Task A_transaction_beyond_its_limits_is_rejected_with_the_limit_however_far_beyond()
@@ -176,19 +176,19 @@ public sealed class StoreApiTests(ServedNode node)
             + "{'success':[{'put':{'key':'deep','value':'v'}}]}" + string.Concat(Enumerable.Repeat("}]}", depth - 1));
         static string Gets(int count) => JsonSerializer.Serialize(new { success = Enumerable.Repeat(new { get = new { key = "k" } }, count) });
 
-        foreach (int depth in new[] { 17, 50_000 }) await AssertRefused("/txn", Nested(depth), "nested at most 16 levels deep");
-        foreach (int count in new[] { 129, 50_000 }) await AssertRefused("/txn", Gets(count), "128");
+        foreach (int depth in new[] { 17, 50_000 }) await AssertRejected("/txn", Nested(depth), "nested at most 16 levels deep");
+        foreach (int count in new[] { 129, 50_000 }) await AssertRejected("/txn", Gets(count), "128");
     }
 
-    private static void AssertRefused(Answer answer, string reason)
+    private static void AssertRejected(Answer answer, string reason)
     {
         Assert.Equal((400, "invalid_request"), answer.Error());
         Assert.Contains(reason, answer.Field("message").GetString(), StringComparison.Ordinal);
     }
 
-    private async Task AssertRefused(string path, string body, string reason)
+    private async Task AssertRejected(string path, string body, string reason)
     {
-        AssertRefused(await node.Send(path, body), reason);
+        AssertRejected(await node.Send(path, body), reason);
         Assert.Equal(404, (await node.Get("/get?key=never")).Code);
     }
 }

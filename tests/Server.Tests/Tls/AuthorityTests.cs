@@ -30,8 +30,8 @@ public sealed class AuthorityTests
         await File.WriteAllTextAsync(cluster.PathOf("sibling.pem"), _company.Authority("laptops").Pem);
         foreach (string[] command in new[] { import, ["get", "k", .. cluster.ArgumentsFor(1)] })
         {
-            Session refused = await Session.Run([.. command.Select(word => word == cluster.PathOf("ca.pem") ? cluster.PathOf("sibling.pem") : word)]);
-            Assert.Contains(Foreign, refused.Error, StringComparison.Ordinal);
+            Session rejected = await Session.Run([.. command.Select(word => word == cluster.PathOf("ca.pem") ? cluster.PathOf("sibling.pem") : word)]);
+            Assert.Contains(Foreign, rejected.Error, StringComparison.Ordinal);
         }
     }
 
@@ -45,13 +45,13 @@ public sealed class AuthorityTests
         await AssertAdmittedAsync(cluster, ours.Client("alone").Alone);
         await AssertAdmittedAsync(cluster, ours.Authority("team").Client("deeper").WithChain);
         await AssertAdmittedAsync(cluster, ours.Reissued("cluster").Client("of a renewed authority").WithChain);
-        await AssertRefusedAsync(cluster, _company.Authority("laptops").Client("sibling").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, _company.Client("above").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, _company.Authority("cluster").Client("of a namesake").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, TestCertificate.Root("cluster").Client("of a home-made namesake").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, _company.Authority("cluster").Authority("team").Client("below a namesake").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, ours.Client("no authority").Client("of a client").WithChain, "is not valid");
-        await AssertRefusedAsync(cluster, ours.Node("old", days: -1).Alone, "expired on");
+        await AssertRejectedAsync(cluster, _company.Authority("laptops").Client("sibling").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, _company.Client("above").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, _company.Authority("cluster").Client("of a namesake").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, TestCertificate.Root("cluster").Client("of a home-made namesake").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, _company.Authority("cluster").Authority("team").Client("below a namesake").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, ours.Client("no authority").Client("of a client").WithChain, "is not valid");
+        await AssertRejectedAsync(cluster, ours.Node("old", days: -1).Alone, "expired on");
     }
 
     [Fact]
@@ -67,10 +67,10 @@ public sealed class AuthorityTests
         await StartAsync(cluster, [ended, last, narrow, forServers], last.Node("node").Alone);
 
         await AssertAdmittedAsync(cluster, narrow.Client("without an address").Alone);
-        await AssertRefusedAsync(cluster, ended.Client("ada").Alone, "depends on the CA certificate \"CN=ended\", which expired on");
-        await AssertRefusedAsync(cluster, last.Authority("too deep").Client("ada").WithChain, "is not valid");
-        await AssertRefusedAsync(cluster, narrow.Node("outside").Alone, "is not valid");
-        await AssertRefusedAsync(cluster, forServers.Client("ada").Alone, "has the wrong extended key usage");
+        await AssertRejectedAsync(cluster, ended.Client("ada").Alone, "depends on the CA certificate \"CN=ended\", which expired on");
+        await AssertRejectedAsync(cluster, last.Authority("too deep").Client("ada").WithChain, "is not valid");
+        await AssertRejectedAsync(cluster, narrow.Node("outside").Alone, "is not valid");
+        await AssertRejectedAsync(cluster, forServers.Client("ada").Alone, "has the wrong extended key usage");
     }
 
     [Fact]
@@ -81,8 +81,8 @@ public sealed class AuthorityTests
         await StartAsync(cluster, [node, ada], node.Alone);
 
         await AssertAdmittedAsync(cluster, ada.Alone);
-        await AssertRefusedAsync(cluster, _company.Client("ada").WithChain, Foreign);
-        await AssertRefusedAsync(cluster, ada.Client("root").WithChain, "is not valid");
+        await AssertRejectedAsync(cluster, _company.Client("ada").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, ada.Client("root").WithChain, "is not valid");
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class AuthorityTests
 
         await AssertAdmittedAsync(cluster, old.Client("ada").Alone);
         await AssertAdmittedAsync(cluster, next.Client("ada").Alone);
-        await AssertRefusedAsync(cluster, Namesake().Client("eve").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, Namesake().Client("eve").WithChain, Foreign);
 
         TestCertificate Namesake() => areRoots ? TestCertificate.Root("etcd-ca") : _company.Authority("etcd-ca");
     }
@@ -114,7 +114,7 @@ public sealed class AuthorityTests
         Assert.True(put.ExitCode == 0, put.Error);
     }
 
-    private static async Task AssertRefusedAsync(TlsCluster cluster, IssuedCertificate shown, string reason)
+    private static async Task AssertRejectedAsync(TlsCluster cluster, IssuedCertificate shown, string reason)
     {
         Session put = await PutAsync(cluster, shown);
         Assert.Contains("rejected the connection", put.Error, StringComparison.Ordinal);

@@ -65,8 +65,8 @@ public sealed class BothProtocolsTests
         }
 
         using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact });
-        RpcException refusal = await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(channel).RangeAsync(new RangeRequest()));
-        Assert.NotEqual(StatusCode.Unauthenticated, refusal.StatusCode);
+        RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(channel).RangeAsync(new RangeRequest()));
+        Assert.NotEqual(StatusCode.Unauthenticated, rejection.StatusCode);
     }
 
     [Fact]

@@ -41,19 +41,19 @@ public sealed class IssueCertificateTests : IDisposable
     [Fact]
     public async Task A_rejected_request_reports_why_and_writes_nothing()
     {
-        await AssertRefusedAsync("cannot be read", "shop");
+        await AssertRejectedAsync("cannot be read", "shop");
         await InitAsync();
-        await AssertRefusedAsync("--keep-ca-key", "shop");
+        await AssertRejectedAsync("--keep-ca-key", "shop");
         File.Copy(PathOf("node-key.pem"), PathOf("ca-key.pem"));
-        await AssertRefusedAsync("is not the private key of a CA certificate", "shop");
+        await AssertRejectedAsync("is not the private key of a CA certificate", "shop");
         await AppendAuthorityAsync(DateTimeOffset.UtcNow.AddDays(-1));
-        await AssertRefusedAsync("the CA certificate expired on", "shop");
+        await AssertRejectedAsync("the CA certificate expired on", "shop");
         await AppendAuthorityAsync(DateTimeOffset.UtcNow.AddDays(1));
-        await AssertRefusedAsync("already exists", "ca");
-        await AssertRefusedAsync("a valid file name", "a/b");
-        await AssertRefusedAsync("--node-hosts: found", "node4", "--node-hosts", "no host");
+        await AssertRejectedAsync("already exists", "ca");
+        await AssertRejectedAsync("a valid file name", "a/b");
+        await AssertRejectedAsync("--node-hosts: found", "node4", "--node-hosts", "no host");
 
-        async Task AssertRefusedAsync(string reason, params string[] arguments)
+        async Task AssertRejectedAsync(string reason, params string[] arguments)
         {
             string[] before = Directory.GetFileSystemEntries(_directory.Path);
             Assert.Contains(reason, await IssueAsync(2, arguments), StringComparison.Ordinal);

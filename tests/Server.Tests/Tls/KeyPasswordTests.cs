@@ -152,12 +152,12 @@ public sealed class KeyPasswordTests : IDisposable
         File.WriteAllBytes(keyless, _root.Certificate.Export(X509ContentType.Pkcs12));
         File.WriteAllText(pem, _root.Pem);
 
-        AssertRefused($"{pfx} is a PFX file, which can be used only as the certificate file", pfx, null, null);
-        AssertRefused($"{pfx} is a PFX file, which can be used only as the certificate file", null, pem, pfx);
-        AssertRefused($"{pfx} is a PFX file, which already contains the private key", null, pfx, pem);
-        AssertRefused($"{keyless} has 0 certificates with a private key", null, keyless, null);
+        AssertRejected($"{pfx} is a PFX file, which can be used only as the certificate file", pfx, null, null);
+        AssertRejected($"{pfx} is a PFX file, which can be used only as the certificate file", null, pem, pfx);
+        AssertRejected($"{pfx} is a PFX file, which already contains the private key", null, pfx, pem);
+        AssertRejected($"{keyless} has 0 certificates with a private key", null, keyless, null);
 
-        static void AssertRefused(string reason, string? authority, string? certificate, string? key) =>
+        static void AssertRejected(string reason, string? authority, string? certificate, string? key) =>
             Assert.StartsWith(reason, Assert.Throws<IOException>(() => TlsCertificates.FromFiles(authority, certificate, key)).Message, StringComparison.Ordinal);
     }
 

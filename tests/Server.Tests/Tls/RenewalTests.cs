@@ -48,8 +48,8 @@ public sealed class RenewalTests
         foreach (TestCertificate bad in new[] { WithUmlaut(), WithShortKey(), _root.Node("mask", names: withMask) })
         {
             await using TlsCluster cluster = new();
-            ConfigurationException refusal = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(cluster, bad));
-            Assert.Contains($"the certificate in {cluster.PathOf("n1.pem")}", refusal.Message, StringComparison.Ordinal);
+            ConfigurationException rejection = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(cluster, bad));
+            Assert.Contains($"the certificate in {cluster.PathOf("n1.pem")}", rejection.Message, StringComparison.Ordinal);
         }
     }
 

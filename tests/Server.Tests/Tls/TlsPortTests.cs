@@ -47,8 +47,8 @@ public sealed class TlsPortTests
             using HttpResponseMessage answer = await http.PostAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/put"), body);
             Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
             Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-            Assert.Contains(reason, await RefusalAsync(cluster, ConnectionRole.Client, certificates), StringComparison.Ordinal);
-            Assert.Contains(reason, await RefusalAsync(cluster, ConnectionRole.Peer, certificates), StringComparison.Ordinal);
+            Assert.Contains(reason, await RejectionAsync(cluster, ConnectionRole.Client, certificates), StringComparison.Ordinal);
+            Assert.Contains(reason, await RejectionAsync(cluster, ConnectionRole.Peer, certificates), StringComparison.Ordinal);
         }
 
         Assert.Null(await cluster.Nodes[1].Client.GetAsync("k"));
@@ -64,8 +64,8 @@ public sealed class TlsPortTests
         await using DEngineClient client = cluster.Connect();
         foreach (Task request in new Task[] { client.PutAsync("k", "v").AsTask(), client.GetAsync("k").AsTask(), client.WatchAsync("k").FirstAsync().AsTask() })
         {
-            UnauthenticatedException refusal = await Assert.ThrowsAsync<UnauthenticatedException>(() => request.WaitAsync(RealCluster.Patience / 2));
-            Assert.Contains("expired on", refusal.Message, StringComparison.Ordinal);
+            UnauthenticatedException rejection = await Assert.ThrowsAsync<UnauthenticatedException>(() => request.WaitAsync(RealCluster.Patience / 2));
+            Assert.Contains("expired on", rejection.Message, StringComparison.Ordinal);
         }
 
         cluster.Write("client", Issue(cluster.Authority, "ada"));
@@ -124,9 +124,9 @@ public sealed class TlsPortTests
 
         foreach (ConnectionRole role in new[] { ConnectionRole.Peer, ConnectionRole.Heartbeats })
         {
-            Assert.Contains("did not present a certificate", await RefusalAsync(cluster, role, none), StringComparison.Ordinal);
-            Assert.Contains("is not a member certificate", await RefusalAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
-            Assert.Contains("requires TLS", await RefusalAsync(cluster, role, null), StringComparison.Ordinal);
+            Assert.Contains("did not present a certificate", await RejectionAsync(cluster, role, none), StringComparison.Ordinal);
+            Assert.Contains("is not a member certificate", await RejectionAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
+            Assert.Contains("requires TLS", await RejectionAsync(cluster, role, null), StringComparison.Ordinal);
         }
     }
 
@@ -201,7 +201,7 @@ public sealed class TlsPortTests
         }
     }
 
-    private static async Task<string> RefusalAsync(TlsCluster cluster, ConnectionRole role, TlsCertificates? certificates)
+    private static async Task<string> RejectionAsync(TlsCluster cluster, ConnectionRole role, TlsCertificates? certificates)
     {
         bool isClient = role == ConnectionRole.Client;
         ClientHello hello = new()

@@ -49,9 +49,9 @@ public sealed class TraceTests : IDisposable
         Assert.DoesNotContain(_spans.SelectMany(span => span.TagObjects), tag => $"{tag.Value}".Contains("secret", StringComparison.Ordinal));
 
         await SecuredNode.SecureAsync(follower.Client.Auth);
-        Activity refused = await TraceAsync(
+        Activity rejected = await TraceAsync(
             _ => Assert.ThrowsAsync<UnauthenticatedException>(async () => await native.DeleteAsync("k")), ActivityStatusCode.Error, "dengine.delete", "dengine.write");
-        Assert.Equal("Unauthenticated", refused.GetTagItem("dengine.outcome"));
+        Assert.Equal("Unauthenticated", rejected.GetTagItem("dengine.outcome"));
 
         async Task WritesAsync(Func<string, Task> call, params string[] names)
         {

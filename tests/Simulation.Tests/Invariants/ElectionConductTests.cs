@@ -42,8 +42,8 @@ public sealed class ElectionConductTests
     {
         var checker = new FollowerChecker(_stage.Raft(2), Campaigns());
         checker.BeforeFrame();
-        checker.OnFrame(_stage.From(3, new StaleTerm(1)), Follower, isRefused: false, Now);
-        Red("TERM", "stays in 1", () => checker.OnFrame(_stage.From(3, new StaleTerm(2)), Follower, isRefused: false, Now));
+        checker.OnFrame(_stage.From(3, new StaleTerm(1)), Follower, isRejected: false, Now);
+        Red("TERM", "stays in 1", () => checker.OnFrame(_stage.From(3, new StaleTerm(2)), Follower, isRejected: false, Now));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class ElectionConductTests
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
         ReceivedFrame asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
-        void Answer(string? refusal, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, refusal), Now + Ms(after));
+        void Answer(string? rejection, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
         Answer("no", after: 99);
         Answer(null, after: 100);
         Red("TERM", "disturbs a leader", () => Answer(null, after: 99));

@@ -25,10 +25,10 @@ public sealed class QuotaCheckerTests
     [Fact]
     public void A_quota_rejects_only_commands_that_do_not_fit()
     {
-        var refusal = new Rejection(CommandStatus.StorageFull, RejectionCause.KeysQuota) { Subject = "s/", Amount = 1, Limit = 1 };
-        QuotaChecker.OnRejected(refusal, Command(Txn.Put("s/b", "")), [Full]);
-        Red("QUOTA", "adds nothing", () => QuotaChecker.OnRejected(refusal, Command(Txn.Delete("s/a")), [Full]));
-        Red("QUOTA", "no committed state", () => QuotaChecker.OnRejected(refusal, Command(Txn.Put("s/b", "")), [Full.Delete(["s/a"])]));
+        var rejection = new Rejection(CommandStatus.StorageFull, RejectionCause.KeysQuota) { Subject = "s/", Amount = 1, Limit = 1 };
+        QuotaChecker.OnRejected(rejection, Command(Txn.Put("s/b", "")), [Full]);
+        Red("QUOTA", "adds nothing", () => QuotaChecker.OnRejected(rejection, Command(Txn.Delete("s/a")), [Full]));
+        Red("QUOTA", "no committed state", () => QuotaChecker.OnRejected(rejection, Command(Txn.Put("s/b", "")), [Full.Delete(["s/a"])]));
 
         static byte[] Command(TxnOperation operation) => new StoreCommand.Transact(Txn.Do(operation)).Encode().Span.ToArray();
     }

@@ -78,9 +78,9 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         {
             // Failing to start is also correct.
         }
-        catch (StorageDamagedException refusal)
+        catch (StorageDamagedException rejection)
         {
-            throw WithStory(Wrong($"does not start, and its vote is in the copy: {refusal.Message}"));
+            throw WithStory(Wrong($"does not start, and its vote is in the copy: {rejection.Message}"));
         }
     }
 
@@ -206,9 +206,9 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         {
             found = Read();
         }
-        catch (StorageDamagedException refusal)
+        catch (StorageDamagedException rejection)
         {
-            judge.OnRejected(refusal.Message);
+            judge.OnRejected(rejection.Message);
             return null;
         }
 

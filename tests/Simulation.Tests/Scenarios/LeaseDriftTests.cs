@@ -40,8 +40,8 @@ public sealed class LeaseDriftTests(ITestOutputHelper output)
     public void A_lease_without_a_margin_is_rejected()
     {
         string text = ScenarioFiles.Read(Name).Replace("lease 90ms", "lease 100ms", StringComparison.Ordinal);
-        FormatException refused = Assert.Throws<FormatException>(() => ScenarioRunner.Run(Name, text));
-        Assert.Contains("'lease' is 100ms, and must be below", refused.Message, StringComparison.Ordinal);
+        FormatException rejected = Assert.Throws<FormatException>(() => ScenarioRunner.Run(Name, text));
+        Assert.Contains("'lease' is 100ms, and must be below", rejected.Message, StringComparison.Ordinal);
     }
 
     private static ScenarioResult RunWith(double drift, string lease)

@@ -29,16 +29,16 @@ public sealed class MigrationFaultTests
     {
         var golden = new GoldenDirectory(log, "cluster");
         SimulatedDisk disk = golden.Load();
-        int refusals = 0;
-        for (disk.CapacityBytes = disk.UsedBytes; Record.Exception(() => GoldenDirectory.Migrate(disk)) is { } refusal; disk.CapacityBytes += 1024)
+        int rejections = 0;
+        for (disk.CapacityBytes = disk.UsedBytes; Record.Exception(() => GoldenDirectory.Migrate(disk)) is { } rejection; disk.CapacityBytes += 1024)
         {
-            Assert.Contains("Free somewhat more space", Assert.IsType<DiskFullException>(refusal).Message, StringComparison.Ordinal);
+            Assert.Contains("Free somewhat more space", Assert.IsType<DiskFullException>(rejection).Message, StringComparison.Ordinal);
             Assert.True(golden.IsUntouched(disk));
             Assert.Equal(golden.Files.Keys, disk.Shown());
-            refusals++;
+            rejections++;
         }
 
-        Assert.True(refusals > 0);
+        Assert.True(rejections > 0);
         disk.CapacityBytes = long.MaxValue;
         golden.Start(disk);
     }
@@ -55,23 +55,23 @@ public sealed class MigrationFaultTests
 
         static int Flip(GoldenDirectory golden, IEnumerable<string> files)
         {
-            int refusals = 0;
+            int rejections = 0;
             foreach (string file in files)
             {
                 for (int offset = 0; offset < Math.Min(golden.Files[file].Length, 9000); offset += 97)
                 {
                     SimulatedDisk disk = golden.Load();
                     disk.FlipBit(file, offset, offset % 8);
-                    Exception? refusal = Record.Exception(() => golden.Start(disk));
-                    if (refusal is null) continue;
-                    Assert.Contains("Its files are unchanged", Assert.IsType<StorageDamagedException>(refusal).Message, StringComparison.Ordinal);
+                    Exception? rejection = Record.Exception(() => golden.Start(disk));
+                    if (rejection is null) continue;
+                    Assert.Contains("Its files are unchanged", Assert.IsType<StorageDamagedException>(rejection).Message, StringComparison.Ordinal);
                     disk.FlipBit(file, offset, offset % 8);
                     Assert.True(golden.IsUntouched(disk));
-                    refusals++;
+                    rejections++;
                 }
             }
 
-            return refusals;
+            return rejections;
         }
     }
 
@@ -96,8 +96,8 @@ public sealed class MigrationFaultTests
     {
         var golden = new GoldenDirectory("wal", "cluster");
         SimulatedDisk disk = golden.Load();
-        var refusal = Assert.Throws<WrongDirectoryException>(() => GoldenDirectory.Migrate(disk, GoldenDirectory.Owner with { Node = new NodeId(2) }));
-        Assert.Equal(GoldenDirectory.Owner, refusal.Found);
+        var rejection = Assert.Throws<WrongDirectoryException>(() => GoldenDirectory.Migrate(disk, GoldenDirectory.Owner with { Node = new NodeId(2) }));
+        Assert.Equal(GoldenDirectory.Owner, rejection.Found);
         Assert.True(golden.IsUntouched(disk));
         golden.Start(disk);
     }
@@ -109,8 +109,8 @@ public sealed class MigrationFaultTests
         public override string Recover(SimulatedDisk disk)
         {
             // The old release reads the identity file first, and rejects one that it cannot read. If the file were missing, it would continue.
-            bool isRefusedByOldRelease = disk.Shown().Contains(DirectoryIdentity.FileName) && disk.Peek(DirectoryIdentity.FileName).AsSpan().IndexOf("DENGIID1"u8) < 0;
-            Assert.True(isRefusedByOldRelease || golden.IsUntouched(disk));
+            bool isRejectedByOldRelease = disk.Shown().Contains(DirectoryIdentity.FileName) && disk.Peek(DirectoryIdentity.FileName).AsSpan().IndexOf("DENGIID1"u8) < 0;
+            Assert.True(isRejectedByOldRelease || golden.IsUntouched(disk));
             Assert.Equal(uninterrupted, golden.Start(disk));
             return uninterrupted;
         }

@@ -41,19 +41,19 @@ public sealed class BackupRestoreTests : SnapshotDirectory
         byte[] bytes = Encode(10, 3, out SnapshotId id);
         Array.Resize(ref bytes, length);
         bytes[50] ^= flipped;
-        AssertRefused(bytes, id, "The backup changed");
+        AssertRejected(bytes, id, "The backup changed");
     }
 
     [Theory]
     [InlineData(SnapshotSection.Omitted, BackupRestore.WitnessMessage)]
     [InlineData((SnapshotSection)77, "The snapshot contains a section of kind 77")]
     public void An_intact_but_unusable_backup_is_rejected_with_the_reason_and_leaves_no_files(SnapshotSection section, string words) =>
-        AssertRefused(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
+        AssertRejected(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
 
-    private void AssertRefused(byte[] bytes, SnapshotId id, string words)
+    private void AssertRejected(byte[] bytes, SnapshotId id, string words)
     {
-        var refused = Assert.Throws<InvalidDataException>(() => RestoreFrom(bytes, id));
-        Assert.StartsWith($"Nothing was restored. {words}", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<InvalidDataException>(() => RestoreFrom(bytes, id));
+        Assert.StartsWith($"Nothing was restored. {words}", rejected.Message, StringComparison.Ordinal);
         Assert.Equal((0, 0, 0), (Disk.Shown().Count, Disk.OpenFiles, _machine.Held));
     }
 

@@ -83,9 +83,9 @@ public sealed class DirectoryIdentityTests
         Begin(disk, 7, hasLog: false);
         byte[] before = disk.Peek(DirectoryIdentity.FileName);
         var other = new DirectoryOwner(cluster, new NodeId(node));
-        var refused = Assert.Throws<WrongDirectoryException>(() => DirectoryIdentity.Begin(disk, other, hasLog, () => 8, 1));
-        Assert.Equal((Owner, other), (refused.Found, refused.Expected));
-        Assert.Contains("node 2 of cluster \"orders\"", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<WrongDirectoryException>(() => DirectoryIdentity.Begin(disk, other, hasLog, () => 8, 1));
+        Assert.Equal((Owner, other), (rejected.Found, rejected.Expected));
+        Assert.Contains("node 2 of cluster \"orders\"", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(before, disk.Peek(DirectoryIdentity.FileName));
     }
 
@@ -93,9 +93,9 @@ public sealed class DirectoryIdentityTests
     public void A_log_without_its_identity_file_is_rejected()
     {
         var disk = new SimulatedDisk();
-        var refused = Assert.Throws<StorageDamagedException>(() => Begin(disk, 7));
-        Assert.Contains("is missing", refused.Message, StringComparison.Ordinal);
-        Assert.Matches("If the other members have a leader.*dengine reset.*there are no other members, do not empty the directory", refused.Message);
+        var rejected = Assert.Throws<StorageDamagedException>(() => Begin(disk, 7));
+        Assert.Contains("is missing", rejected.Message, StringComparison.Ordinal);
+        Assert.Matches("If the other members have a leader.*dengine reset.*there are no other members, do not empty the directory", rejected.Message);
         Assert.Empty(disk.List());
     }
 

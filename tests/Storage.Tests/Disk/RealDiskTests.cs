@@ -91,11 +91,11 @@ public sealed class RealDiskTests
         if (OperatingSystem.IsWindows()) return;
         using var directory = new TemporaryDirectory();
         Task starting = Task.Factory.StartNew(StartPrograms, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        Exception? refusal;
-        do refusal = Record.Exception(() => new RealDisk(directory.Path).Dispose());
-        while (refusal is null && !starting.IsCompleted);
+        Exception? rejection;
+        do rejection = Record.Exception(() => new RealDisk(directory.Path).Dispose());
+        while (rejection is null && !starting.IsCompleted);
         await starting;
-        Assert.Null(refusal);
+        Assert.Null(rejection);
 
         static void StartPrograms()
         {

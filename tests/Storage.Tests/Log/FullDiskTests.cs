@@ -20,33 +20,33 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     public void A_rejected_batch_leaves_no_trace_and_succeeds_when_retried(ulong seed, int keptBytes)
     {
         var script = new LogScript(seed, entries: 150);
-        int refusals = 0;
+        int rejections = 0;
         foreach (DiskOperation operation in Operations(script))
         {
             if (!Extending.Contains(operation.Kind) || IsInPlace(operation)) continue;
             var disk = new SimulatedDisk(new FaultAt(operation.Ordinal, new DiskFault(DiskFaultKind.Full, KeptBytes: keptBytes)));
             var model = new LogModel(LogState.Empty);
-            using WriteAheadLog? log = OpenOrRefuse(disk);
+            using WriteAheadLog? log = TryOpen(disk);
             if (log is null) continue;
-            for (int i = 0; i < script.Steps.Count; i++) refusals += PlayThroughRefusal(script.Steps[i], i, log, model, disk);
+            for (int i = 0; i < script.Steps.Count; i++) rejections += PlayThroughRejection(script.Steps[i], i, log, model, disk);
             LogHarness.LoseEverythingUnsynced(disk);
             model.Find(LogHarness.Recover(disk));
         }
-        output.WriteLine($"{refusals} refused batches");
-        Assert.True(refusals > 50);
+        output.WriteLine($"{rejections} refused batches");
+        Assert.True(rejections > 50);
     }
 
     [Fact]
     public void A_disk_that_stays_full_keeps_rejecting_writes_and_keeps_acknowledged_data()
     {
         var script = new LogScript(seed: 5, entries: 120);
-        int refusals = 0;
+        int rejections = 0;
         foreach (DiskOperation operation in Operations(script))
         {
             if (operation.Kind != DiskOperationKind.Write || IsInPlace(operation)) continue;
             var disk = new SimulatedDisk(new FaultFrom(operation.Ordinal, new DiskFault(DiskFaultKind.Full, KeptBytes: 300), Extending));
             var model = new LogModel(LogState.Empty);
-            using WriteAheadLog? log = OpenOrRefuse(disk);
+            using WriteAheadLog? log = TryOpen(disk);
             if (log is null) continue;
             for (int i = 0; i < script.Steps.Count; i++)
             {
@@ -57,7 +57,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
                 }
                 catch (DiskFullException)
                 {
-                    refusals++;
+                    rejections++;
                     model.TakeBack(states);
                     Assert.Throws<DiskFullException>(() => LogScript.Play(script.Steps[i], i, log, new LogModel(model.Current)));
                     log.Sync();
@@ -69,8 +69,8 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             LogHarness.LoseEverythingUnsynced(disk);
             model.Find(LogHarness.Recover(disk));
         }
-        output.WriteLine($"{refusals} refused batches");
-        Assert.True(refusals > 50);
+        output.WriteLine($"{rejections} refused batches");
+        Assert.True(rejections > 50);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     [InlineData(0, DiskOperationKind.Rename)]
     [InlineData(1, DiskOperationKind.Write)]
     [InlineData(1, DiskOperationKind.Rename)]
-    public void A_segment_that_cannot_be_created_leaves_the_files_unchanged_and_is_created_later(int spares, DiskOperationKind refused)
+    public void A_segment_that_cannot_be_created_leaves_the_files_unchanged_and_is_created_later(int spares, DiskOperationKind rejected)
     {
         using var disk = new SimulatedDisk();
         var files = new SegmentFiles(disk, LogHarness.Tiny with { RecycledSegmentsMax = spares });
@@ -137,7 +137,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         files.Create(header).Dispose();
         files.Drop([1]);
         IReadOnlyList<string> before = disk.Shown();
-        disk.Faults = new FaultFrom(0, new DiskFault(DiskFaultKind.Full), refused);
+        disk.Faults = new FaultFrom(0, new DiskFault(DiskFaultKind.Full), rejected);
         Assert.Throws<DiskFullException>(() => files.Create(header with { Sequence = 2 }));
         Assert.Equal(before, disk.Shown());
         disk.Faults = null;
@@ -179,7 +179,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         Assert.Empty(LogHarness.Recover(disk).Entries);
     }
 
-    private static WriteAheadLog? OpenOrRefuse(SimulatedDisk disk)
+    private static WriteAheadLog? TryOpen(SimulatedDisk disk)
     {
         try
         {
@@ -193,7 +193,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     /// <summary>Plays a step. If it is rejected, checks that a crash at that moment recovers none of the batch, and then retries the step.</summary>
-    private static int PlayThroughRefusal(LogStep step, int number, WriteAheadLog log, LogModel model, SimulatedDisk disk)
+    private static int PlayThroughRejection(LogStep step, int number, WriteAheadLog log, LogModel model, SimulatedDisk disk)
     {
         int states = model.States.Count;
         try

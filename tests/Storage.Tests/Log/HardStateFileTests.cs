@@ -148,8 +148,8 @@ public class HardStateFileTests
         byte[] copy = disk.Peek(HardStateFile.Name);
         bool isFirstNewer = BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, PlaceBytes + 8);
         disk.Poke(HardStateFile.Name, isFirstNewer ? 0 : PlaceBytes, new byte[PlaceBytes]);
-        var refused = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
-        Assert.Contains(HardStateFile.Name, refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
+        Assert.Contains(HardStateFile.Name, rejected.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Restores the earlier content of the file, and writes its newest version to the wrong slot.</summary>

@@ -22,8 +22,8 @@ public sealed class NewerLevelTests
         }
 
         Dictionary<string, byte[]> before = disk.Shown().ToDictionary(name => name, disk.Peek);
-        var refused = Assert.Throws<IOException>(() => LogHarness.Recover(disk));
-        Assert.Contains("Install DEngine 7.3 or later", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<IOException>(() => LogHarness.Recover(disk));
+        Assert.Contains("Install DEngine 7.3 or later", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(before, disk.Shown().ToDictionary(name => name, disk.Peek));
     }
 }

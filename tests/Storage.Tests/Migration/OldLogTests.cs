@@ -65,8 +65,8 @@ public sealed class OldLogTests
     public void A_missing_segment_fails_the_migration_unless_it_was_dropped()
     {
         Assert.Equal("1:5 1:6", Positions(Migrate(Without(1, firstNeeded: 2)).Entries));
-        AssertRefused(Without(1, firstNeeded: 1), "wal-0000000000000001.log is missing");
-        AssertRefused(Without(2, firstNeeded: 2), "wal-0000000000000002.log is missing");
+        AssertRejected(Without(1, firstNeeded: 1), "wal-0000000000000001.log is missing");
+        AssertRejected(Without(2, firstNeeded: 2), "wal-0000000000000002.log is missing");
 
         static OldLogWriter Without(long segment, long firstNeeded)
         {
@@ -80,8 +80,8 @@ public sealed class OldLogTests
     public void A_torn_tail_is_dropped_and_corruption_of_synced_data_is_rejected()
     {
         Assert.Equal("1:1 1:2", Positions(Migrate(Damaged(old => old)).Entries));
-        AssertRefused(Damaged(old => old.Sync()), "is corrupted at offset 592");
-        AssertRefused(Damaged(old => old.NextSegment()), "cannot be read beyond offset 592");
+        AssertRejected(Damaged(old => old.Sync()), "is corrupted at offset 592");
+        AssertRejected(Damaged(old => old.NextSegment()), "cannot be read beyond offset 592");
 
         static OldLogWriter Damaged(Func<OldLogWriter, OldLogWriter> afterThird)
         {
@@ -97,7 +97,7 @@ public sealed class OldLogTests
     {
         OldLogWriter old = new OldLogWriter().Entries(1, 1, 2);
         old.Disk.FlipBit(old.Segment, old.End - 20, 3);
-        AssertRefused(old, "is corrupted");
+        AssertRejected(old, "is corrupted");
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class OldLogTests
     [Fact]
     public void Corruption_that_the_old_release_has_marked_is_rejected_until_the_leader_or_a_snapshot_has_replaced_it()
     {
-        AssertRefused(Marked(), "lost records before entry 4");
+        AssertRejected(Marked(), "lost records before entry 4");
         Assert.Equal("1:1 1:2 1:3 1:4", Positions(Migrate(Marked().Entries(1, 3, 4).Record(RecordKind.Life, 0, 0)).Entries));
         Assert.Equal("1:5", Positions(Migrate(Marked().Record(RecordKind.Fill, 3, 1, EntryKind.Noop).Record(RecordKind.Life, 0, 0).Snapshot(1, 4)).Entries));
 
@@ -142,7 +142,7 @@ public sealed class OldLogTests
         return (entries, log.Open(entries.Add));
     }
 
-    private static void AssertRefused(OldLogWriter old, string cause) =>
+    private static void AssertRejected(OldLogWriter old, string cause) =>
         Assert.Contains(cause, Assert.Throws<StorageDamagedException>(() => Migrate(old)).Message, StringComparison.Ordinal);
 
     private static long[] Commands(OldLogWriter old) => [.. Migrate(old).Entries.Where(entry => entry.Kind == EntryKind.Command).Select(entry => entry.Index)];

@@ -43,7 +43,7 @@ public sealed class SummaryRowTests
     [Fact]
     public void Corrupted_bytes_are_rejected_or_give_usable_rows() => Seeds.Check(20, random =>
     {
-        int refusals = 0;
+        int rejections = 0;
         for (int attempt = 0; attempt < 100; attempt++)
         {
             byte[] damaged = [.. Summary];
@@ -55,11 +55,11 @@ public sealed class SummaryRowTests
             }
             catch (InvalidDataException)
             {
-                refusals++;
+                rejections++;
             }
         }
 
-        Assert.NotEqual(0, refusals);
+        Assert.NotEqual(0, rejections);
     });
 
     private static byte[] RowOf(int valueLength) => Encode(new NewRow("some key"u8, new byte[valueLength], new RecordMetadata(300, 70_000, 2, Lease: -5), step: 3));

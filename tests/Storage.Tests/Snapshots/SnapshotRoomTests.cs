@@ -12,7 +12,7 @@ public sealed class SnapshotRoomTests
     [InlineData(DiskOperationKind.Create)]
     [InlineData(DiskOperationKind.Write)]
     [InlineData(DiskOperationKind.Rename)]
-    public void A_save_that_finds_the_disk_full_at_any_point_leaves_nothing_but_the_newest_snapshot(DiskOperationKind refused)
+    public void A_save_that_finds_the_disk_full_at_any_point_leaves_nothing_but_the_newest_snapshot(DiskOperationKind rejected)
     {
         for (int after = 0; ; after++)
         {
@@ -22,7 +22,7 @@ public sealed class SnapshotRoomTests
             state.ApplyThrough(10).Save(files);
             SnapshotId newest = state.ApplyThrough(20).Save(files);
             var work = new SnapshotWork(files, SnapshotWork.RetainCount, state.BeginRestore);
-            disk.Faults = new FaultFrom(disk.OperationCount + after, new DiskFault(DiskFaultKind.Full), refused);
+            disk.Faults = new FaultFrom(disk.OperationCount + after, new DiskFault(DiskFaultKind.Full), rejected);
             SnapshotResult? result = Do(work, new SnapshotRequest.Save(state.ApplyThrough(30).Applier.Capture()));
             if (result is SnapshotResult.Saved)
             {

@@ -30,9 +30,9 @@ public sealed class UselessSnapshotTests
         // The process ends halfway, so the next one finds a partial file that it cannot read either.
         using var disk = new SimulatedDisk();
         Assert.Null(Receive(disk, encoder.Id, sent.WrittenSpan[..50]).Problem);
-        SnapshotResult.Stored refused = Receive(disk, encoder.Id, sent.WrittenSpan);
-        Assert.Equal(0, refused.NextOffset);
-        Assert.Contains("Install DEngine 7.3 or later", refused.Problem, StringComparison.Ordinal);
+        SnapshotResult.Stored rejected = Receive(disk, encoder.Id, sent.WrittenSpan);
+        Assert.Equal(0, rejected.NextOffset);
+        Assert.Contains("Install DEngine 7.3 or later", rejected.Problem, StringComparison.Ordinal);
         Assert.Empty(disk.Shown());
     }
 

@@ -66,10 +66,10 @@ internal static partial class EtcdErrors
         {
             case RpcException known:
                 return known;
-            case DEngineException refusal:
+            case DEngineException rejection:
                 // The status code does not distinguish an exceeded quota from a request that is too large.
-                if (refusal.IsQuotaOrShare) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(refusal);
-                return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
+                if (rejection.IsQuotaOrShare) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(rejection);
+                return new RpcException(Translate(rejection, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(rejection.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case StorageDamagedException damage:
@@ -88,14 +88,14 @@ internal static partial class EtcdErrors
 
     private static RpcException Unmet(string text) => Of(StatusCode.FailedPrecondition, text);
 
-    private static RpcException Translate(DEngineException refusal, EtcdNode node, HttpContext context) => refusal.Code switch
+    private static RpcException Translate(DEngineException rejection, EtcdNode node, HttpContext context) => rejection.Code switch
     {
         // etcd has no such quotas, and its message for a full store would lead an operator to compact and defragment.
-        _ when refusal.IsQuotaOrShare => Own(StatusCode.ResourceExhausted, refusal.Message),
+        _ when rejection.IsQuotaOrShare => Own(StatusCode.ResourceExhausted, rejection.Message),
         ErrorCodes.TooLarge => TooLarge(),
         ErrorCodes.Overloaded => TooManyRequests(),
         ErrorCodes.NoLeader => NoLeader(),
-        ErrorCodes.NotReady => node.Stopping.IsCancellationRequested ? Stopped() : Own(StatusCode.Unavailable, refusal.Message),
+        ErrorCodes.NotReady => node.Stopping.IsCancellationRequested ? Stopped() : Own(StatusCode.Unavailable, rejection.Message),
         ErrorCodes.UnknownOutcome => TimedOut(),
         ErrorCodes.StorageFull => Of(StatusCode.ResourceExhausted, "mvcc: database space exceeded"),
         ErrorCodes.LeaseNotFound => LeaseNotFound(),
@@ -115,8 +115,8 @@ internal static partial class EtcdErrors
         ErrorCodes.RootUserMissing => Unmet("root user does not exist"),
         ErrorCodes.RootRoleMissing => Unmet("root user does not have root role"),
         ErrorCodes.RootRequired => InvalidAuthManagement(),
-        ErrorCodes.InvalidRequest => Own(StatusCode.InvalidArgument, refusal.Message),
-        _ => Own(StatusCode.FailedPrecondition, refusal.Message),
+        ErrorCodes.InvalidRequest => Own(StatusCode.InvalidArgument, rejection.Message),
+        _ => Own(StatusCode.FailedPrecondition, rejection.Message),
     };
 
     [LoggerMessage(400, LogLevel.Error, "an etcd API call failed unexpectedly")]

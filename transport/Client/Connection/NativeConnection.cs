@@ -251,9 +251,9 @@ internal sealed class NativeConnection : IAsyncDisposable
         {
             int whole = FrameWalk.LengthAt(reader.Buffer, at);
             var handler = new ResponseHandler(_receiver);
-            DecodeError refused = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, whole), ref handler);
-            if (refused == DecodeError.UnexpectedKind && _store is not null) refused = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, whole), _store);
-            if (refused != DecodeError.None) return $"a response could not be decoded ({refused})";
+            DecodeError rejected = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, whole), ref handler);
+            if (rejected == DecodeError.UnexpectedKind && _store is not null) rejected = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, whole), _store);
+            if (rejected != DecodeError.None) return $"a response could not be decoded ({rejected})";
             at += whole;
         }
 

@@ -40,7 +40,7 @@ internal static class RangeDeletion
                 KeyRange? left = page.More || count < page.Entries.Count ? keys.After(last.Key, descending: false) : default(KeyRange?);
                 return (new DeleteResult(done.Responses.Sum(static response => response.Deleted), done.Revision), left);
             }
-            catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && count > 1)
+            catch (InvalidRequestException rejection) when (rejection.Code == ErrorCodes.TooLarge && count > 1)
             {
                 // Nothing was deleted, so retry with half as many keys. A single key is never rejected.
             }

@@ -37,7 +37,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             return new S3Failure(
                 $"The TLS connection to {call.Server} failed: {tls.Message.TrimEnd('.')}. "
                 + "If you use a private certificate authority (CA), set AWS_CA_BUNDLE to its PEM file.");
-        if (error is AmazonServiceException refusal && (refusal.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(refusal.ErrorCode))) return OfRejection(refusal, call);
+        if (error is AmazonServiceException rejection && (rejection.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(rejection.ErrorCode))) return OfRejection(rejection, call);
         string cause = Find<SocketException>(error)?.Message
             ?? (Find<IOException>(error) is null ? $"the response is not a valid S3 response ({error.GetType().Name})" : "the connection was lost");
         return new S3Failure(
@@ -46,8 +46,8 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 
     public static S3Failure OfCredentials(Exception error)
     {
-        string cause = Find<AmazonServiceException>(error, static refusal => !string.IsNullOrEmpty(refusal.ErrorCode)) is { } refused
-                ? $"the request to assume the role was rejected with {Hide(refused.ErrorCode)}"
+        string cause = Find<AmazonServiceException>(error, static rejection => !string.IsNullOrEmpty(rejection.ErrorCode)) is { } rejected
+                ? $"the request to assume the role was rejected with {Hide(rejected.ErrorCode)}"
             : error is TimeoutException ? "the credential lookup timed out"
             : Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } profile ? $"the profile \"{profile}\" provides none"
             : "none were found";
@@ -59,13 +59,13 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     public static S3Failure OfSettings(Exception error) =>
         new($"The S3 settings are invalid ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
 
-    private static S3Failure OfRejection(AmazonServiceException refusal, S3CallContext call)
+    private static S3Failure OfRejection(AmazonServiceException rejection, S3CallContext call)
     {
         // If there is no S3 error code, the SDK's message is the whole response body.
-        string code = refusal.ErrorCode ?? "";
-        bool isOfS3 = code.Length > 0 && code != refusal.StatusCode.ToString() && !refusal.Message.Contains('<', StringComparison.Ordinal);
-        string words = isOfS3 ? Hide($"{code}: {refusal.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)refusal.StatusCode}";
-        (string advice, S3FailureKind kind) = (code, (int)refusal.StatusCode) switch
+        string code = rejection.ErrorCode ?? "";
+        bool isOfS3 = code.Length > 0 && code != rejection.StatusCode.ToString() && !rejection.Message.Contains('<', StringComparison.Ordinal);
+        string words = isOfS3 ? Hide($"{code}: {rejection.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)rejection.StatusCode}";
+        (string advice, S3FailureKind kind) = (code, (int)rejection.StatusCode) switch
         {
             ("NoSuchKey", _) => ("The object does not exist.", S3FailureKind.NoFile),
             ("NoSuchBucket", _) => ($"The bucket \"{call.Bucket}\" does not exist. Create it, or correct its name.", S3FailureKind.Lasting),
@@ -84,7 +84,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             (_, 412) => ("The file was replaced while it was being read. Try again.", S3FailureKind.Lasting),
             ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
                 ("The server is busy or failing. If the problem persists, check the server's log.",
-                    isOfS3 || refusal.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
+                    isOfS3 || rejection.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
             _ => ("Check that the endpoint is an S3 server.", S3FailureKind.Unsupported),
         };
         return new S3Failure($"{call.Server} responded with \"{words}\". {advice}", kind);

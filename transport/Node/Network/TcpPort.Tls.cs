@@ -42,18 +42,18 @@ public sealed partial class TcpPort
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
             if (tls is { Certificate: not null, Rejection: null }) ConnectionAuthentication.Of(socket)?.MarkAuthenticated();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
-            if (tls.Rejection is { } refusal)
+            if (tls.Rejection is { } rejection)
             {
                 _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
                 bool isPeer = hello is { Role: not ConnectionRole.Client };
-                RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
+                RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {rejection}" : rejection);
                 if (tls is { IsHttp2: true, OffersHttp1: true })
                 {
-                    await Http2Rejection.RespondUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
+                    await Http2Rejection.RespondUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(rejection), deadline.Token).ConfigureAwait(false);
                 }
                 else
                 {
-                    byte[] answer = isNative ? TlsRejection.Write(refusal) : tls.IsHttp2 ? Http2Rejection.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
+                    byte[] answer = isNative ? TlsRejection.Write(rejection) : tls.IsHttp2 ? Http2Rejection.GoAway(rejection) : PlainHttp.BadCertificate(rejection);
                     await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
                 }
             }

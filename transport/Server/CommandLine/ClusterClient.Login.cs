@@ -19,7 +19,7 @@ internal sealed partial class ClusterClient
     private async Task<ClusterReply> SendAsync(
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
-        if (Login is not null && !_hasLoggedIn && await LogInAsync(Login, cancellationToken).ConfigureAwait(false) is { } refusal) return refusal;
+        if (Login is not null && !_hasLoggedIn && await LogInAsync(Login, cancellationToken).ConfigureAwait(false) is { } rejection) return rejection;
 
         // A request that is rejected because of its token has had no effect.
         ClusterReply reply = await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);

@@ -118,7 +118,7 @@ internal sealed partial class ClusterClient : IDisposable
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
-        string refusal = "";
+        string rejection = "";
         NodeAddress? hint = null;
         bool isLeaderKnown = false;
         var tries = new RequestTries(_endpoints.Count, changes: !mayRepeat, first: 0, deadline: _timeout);
@@ -132,16 +132,16 @@ internal sealed partial class ClusterClient : IDisposable
             TimeSpan now = Stopwatch.GetElapsedTime(start);
             if (!tries.MayBegin(now))
                 throw await FailureAsync(survey,
-                    $"the request timed out after {_timeout.TotalSeconds:0.###} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
+                    $"the request timed out after {_timeout.TotalSeconds:0.###} s{(rejection.Length == 0 ? "" : $": {rejection}")}").ConfigureAwait(false);
 
             (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
                 ? new Attempt(null, "", TryEnd.NotSent)
                 : await TryAsync(endpoint, method, path, json, Min(patience, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
             MayHaveChanged |= json is not null && path != LoginPath && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
-            if (end == TryEnd.Broken && patience == _timeout && refusal.Length == 0)
-                refusal = failure;
+            if (end == TryEnd.Broken && patience == _timeout && rejection.Length == 0)
+                rejection = failure;
             if (isHinted && reply is null)
-                refusal = $"only the leader can handle this request, and the leader at {failure}. "
+                rejection = $"only the leader can handle this request, and the leader at {failure}. "
                     + "Use --endpoints to specify an address at which it is reachable";
             if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
@@ -151,8 +151,8 @@ internal sealed partial class ClusterClient : IDisposable
                     start = Stopwatch.GetTimestamp();
 
                 // A node that knows no leader may be partitioned, or not a member at all, so prefer what the other nodes reported.
-                if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
-                    refusal = failure;
+                if (hint is null && !((isLeaderKnown || rejection.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
+                    rejection = failure;
 
                 // The node delays its rejection of a request that exceeds a rate limit. If the next attempt timed out during that delay, this rejection would
                 // turn into an unknown outcome.

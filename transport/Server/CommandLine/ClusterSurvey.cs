@@ -121,7 +121,7 @@ internal sealed class ClusterSurvey
     private static async Task<ProbeResult> AskAsync(NodeAddress endpoint, Func<NodeAddress, string, Task<Attempt>> get)
     {
         Attempt ready = await get(endpoint, "/readyz").ConfigureAwait(false);
-        if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } refusal || ClusterClient.ReadError(refusal).Error != ErrorCodes.NotReady)
+        if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } rejection || ClusterClient.ReadError(rejection).Error != ErrorCodes.NotReady)
             return new ProbeResult(ready, null);
         Attempt view = await get(endpoint, "/cluster?view=own").ConfigureAwait(false);
         return new ProbeResult(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody) : null)

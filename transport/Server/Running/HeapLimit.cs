@@ -25,9 +25,9 @@ internal static class HeapLimit
                 GC.RefreshMemoryLimit();
                 return null;
             }
-            catch (InvalidOperationException refusal)
+            catch (InvalidOperationException rejection)
             {
-                return $"cannot apply the heap limit DOTNET_{setting}={text}: {refusal.Message}";
+                return $"cannot apply the heap limit DOTNET_{setting}={text}: {rejection.Message}";
             }
         }
 

@@ -59,7 +59,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             // A service manager does not restart a node that exits with a usage error.
             return EnginePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
         }
-        catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRefusedException)
+        catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRejectedException)
         {
             LogRefused(log, options.Cluster.NodeId, e.Message);
             return ExitCode.UsageError;

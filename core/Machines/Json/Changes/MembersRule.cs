@@ -22,10 +22,10 @@ internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[]
         for (int i = 0; i < members.Length; i++)
         {
             (JsonPropertyInfo property, ValueRule? rule) = members[i];
-            bool refusesNull = StoredMembers.RejectsNull(property);
-            if ((rule is null && !refusesNull) || !IsWritten(property, value, out object? member)) continue;
+            bool rejectsNull = StoredMembers.RejectsNull(property);
+            if ((rule is null && !rejectsNull) || !IsWritten(property, value, out object? member)) continue;
             object? old = partners is not null ? partners[i] : before is not null && IsWritten(property, before, out object? written) ? written : null;
-            faults = faults.With(member is null && refusesNull ? Faults.Of(" is null, and its type does not allow that")
+            faults = faults.With(member is null && rejectsNull ? Faults.Of(" is null, and its type does not allow that")
                 : rule?.Check(member, old, depth + 1) ?? default, _steps[i]);
         }
 

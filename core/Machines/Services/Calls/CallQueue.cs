@@ -168,7 +168,7 @@ internal sealed class CallQueue
     public void OnRejected(TriedCall tried, string reason, TimeSpan now)
     {
         bool wasOffered = tried.Stage == CallStage.Offered;
-        tried.Enter(CallStage.Refused, now);
+        tried.Enter(CallStage.Rejected, now);
         tried.Error = reason;
         if (wasOffered)
         {

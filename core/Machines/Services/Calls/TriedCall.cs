@@ -18,7 +18,7 @@ internal enum CallStage : byte
     Recording,
 
     /// <summary>The log has not accepted the outcome. The outcome waits to be proposed again, and occupies no slot.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>A rejected outcome is being proposed to the log again.</summary>
     Offered,
@@ -53,7 +53,7 @@ internal sealed class TriedCall(PendingCall call)
     /// <summary>Whether a proposal of the outcome has ended without a response, so that the log may contain the outcome.</summary>
     public bool MayBeRecorded { get; set; }
 
-    public bool IsRejected => Stage is CallStage.Refused or CallStage.Offered;
+    public bool IsRejected => Stage is CallStage.Rejected or CallStage.Offered;
 
     public void Enter(CallStage next, TimeSpan since)
     {
@@ -62,8 +62,8 @@ internal sealed class TriedCall(PendingCall call)
             CallStage.Waiting => Stage == CallStage.Asking,
             CallStage.Asking => Stage == CallStage.Waiting,
             CallStage.Recording => Stage == CallStage.Asking,
-            CallStage.Refused => Stage is CallStage.Recording or CallStage.Offered,
-            CallStage.Offered => Stage == CallStage.Refused,
+            CallStage.Rejected => Stage is CallStage.Recording or CallStage.Offered,
+            CallStage.Offered => Stage == CallStage.Rejected,
             _ => false,
         };
         Invariant.Holds(mayFollow, "a call passes through its stages in order, and is not retried once it has an outcome (U12)", (long)Stage, (long)next);

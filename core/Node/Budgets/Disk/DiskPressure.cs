@@ -6,7 +6,7 @@ internal enum DiskPressure
     None = 0,
 
     /// <summary>New data is rejected, because of this node's disk or the disks that a commit needs. Deletions are still accepted.</summary>
-    RefusesGrowth = 1,
+    RejectsGrowth = 1,
 
     /// <summary>The reserve for deletions is used up too, usually by another program's files. Every write is rejected.</summary>
     Full = 2,

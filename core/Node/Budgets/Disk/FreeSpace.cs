@@ -99,7 +99,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     public DiskPressure Pressure(TimeSpan now) => IsUnwritable(now) ? DiskPressure.Full
         : IsIncomingRejected ? DiskPressure.NoRoomForState
-        : BlocksGrowth(0) ? DiskPressure.RefusesGrowth : DiskPressure.None;
+        : BlocksGrowth(0) ? DiskPressure.RejectsGrowth : DiskPressure.None;
 
     /// <summary>Returns whether the given amount of new data is rejected, because of this node's disk or the disks that a commit needs.</summary>
     public bool BlocksGrowth(long bytes) => IsOwnDiskFull(bytes) || peers.BlockGrowth;

@@ -46,10 +46,10 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
             return raft.Membership.Level < FeatureLevel.Fifth ? Rejection.QuotasNeedUpgrade : null;
         }
 
-        Rejection? refusal = StoreCommand.IsGrant(command) ? RejectionOfGrant(write.Command.Caller, engine)
+        Rejection? rejection = StoreCommand.IsGrant(command) ? RejectionOfGrant(write.Command.Caller, engine)
             : !engine.Quotas.Table.Prefixes.IsEmpty || MayBeChanging ? RejectionOfPuts(command, engine)
             : null;
-        return refusal is null || applier.HasApplied(write.Command.Envelope) ? null : refusal;
+        return rejection is null || applier.HasApplied(write.Command.Envelope) ? null : rejection;
     }
 
     /// <summary>Continues counting the usage of prefixes. Call it at the end of a pass, on every node.</summary>
@@ -80,9 +80,9 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
             if (keys == 0 && bytes == 0) continue;
             (Quota quota, PrefixUsage use) = prefix;
             (long Keys, long Bytes) coming = InFlight(engine).GrowthOf(prefix);
-            Rejection? refusal = Judge(RejectionCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
+            Rejection? rejection = Judge(RejectionCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
                 ?? Judge(RejectionCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
-            if (refusal is not null) return refusal;
+            if (rejection is not null) return rejection;
         }
 
         return null;

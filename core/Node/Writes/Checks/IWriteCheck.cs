@@ -18,5 +18,5 @@ internal readonly record struct WriteCheckResult(Rejection? Rejection = null, Ga
     public bool IsAccepted => Rejection is null && Wait == GateWait.None;
 
     /// <summary>Converts a rejection to a result. Null accepts the write at no cost.</summary>
-    public static implicit operator WriteCheckResult(Rejection? refusal) => new(refusal);
+    public static implicit operator WriteCheckResult(Rejection? rejection) => new(rejection);
 }

@@ -15,9 +15,9 @@ internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer time
     public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope) return default;
-        if ((RejectionByGate(write.Command, now) ?? backlog.RejectionOf(write) ?? RejectionByCode(write)) is not { } refusal)
+        if ((RejectionByGate(write.Command, now) ?? backlog.RejectionOf(write) ?? RejectionByCode(write)) is not { } rejection)
             return new WriteCheckResult(Cost: new WriteCost(Machine: write.Machine, Commands: write.Command.Classified.Count));
-        return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Classified, machines.Set.Registry, id);
+        return machines is null ? rejection : NewerCode.Explain(rejection, write.Command.Classified, machines.Set.Registry, id);
     }
 
     private Rejection? RejectionByGate(in UnwrappedCommand command, TimeSpan now) =>

@@ -149,8 +149,8 @@ public sealed class ContradictionTests
         n1.Receive(2, new HeartbeatResponse(2, round + 1, DirectoryOf(2)));
         n1.Receive(2, new AppendAccepted(2, new LogPosition(2, 2), round, 0, DirectoryOf(2)));
         n1.Receive(2, new AppendRejected(2, 1, default, round, DirectoryOf(2)));
-        RefusedWord[] refused = [new(N2, ImpossibleWord.UnstartedRound, round + 1, round), new(N2, ImpossibleWord.UnmadeEntry, 2, 1)];
-        Assert.Equal(refused, n1.Told<RefusedWord>());
+        RefusedWord[] rejected = [new(N2, ImpossibleWord.UnstartedRound, round + 1, round), new(N2, ImpossibleWord.UnmadeEntry, 2, 1)];
+        Assert.Equal(rejected, n1.Told<RefusedWord>());
         Assert.Equal((round, 1), (n1.Raft.ProgressOf(N2)!.ConfirmedRound, n1.Raft.ProgressOf(N2)!.CountedMatch));
     }
 

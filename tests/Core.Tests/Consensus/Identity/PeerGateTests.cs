@@ -62,10 +62,10 @@ public sealed class PeerGateTests
     [InlineData("2?", true, false)]
     [InlineData("2x", false, false)]
     [InlineData("2x", true, true)]
-    public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isAnswer, bool isRefused)
+    public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isAnswer, bool isRejected)
     {
         SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isAnswer, default, false, default);
-        Assert.Equal(isRefused ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
+        Assert.Equal(isRejected ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
         Assert.Equal(StampOf(2), _gate.StampOf(N2));
     }
 
@@ -99,31 +99,31 @@ public sealed class PeerGateTests
         Assert.False(_gate.IsNewFork(N2, StampOf(2, life: 1)));
         Assert.False(_gate.IsNewFork(N2, Fork with { Directory = OtherDirectory }));
         Assert.True(_gate.IsNewFork(N2, Fork));
-        IsRefusedForLong(StampOf(2, life: 1), at: 0);
+        IsRejectedForLong(StampOf(2, life: 1), at: 0);
         Assert.True(_gate.IsNewFork(N2, Fork));
-        IsRefusedForLong(Fork, at: 0);
+        IsRejectedForLong(Fork, at: 0);
         Assert.False(_gate.IsNewFork(N2, Fork));
     }
 
     [Fact]
     public void Lasting_rejections_of_one_incarnation_are_reported_once_and_another_incarnation_restarts_the_timer()
     {
-        Assert.False(IsRefusedForLong(Fork, at: 5000));
-        Assert.False(IsRefusedForLong(Fork, at: 6999));
-        Assert.True(IsRefusedForLong(Fork, at: 7000));
-        Assert.False(IsRefusedForLong(Fork, at: 7001));
-        Assert.False(IsRefusedForLong(StampOf(2, life: 1), at: 8000));
-        Assert.True(IsRefusedForLong(StampOf(2, life: 1), at: 10_000));
+        Assert.False(IsRejectedForLong(Fork, at: 5000));
+        Assert.False(IsRejectedForLong(Fork, at: 6999));
+        Assert.True(IsRejectedForLong(Fork, at: 7000));
+        Assert.False(IsRejectedForLong(Fork, at: 7001));
+        Assert.False(IsRejectedForLong(StampOf(2, life: 1), at: 8000));
+        Assert.True(IsRejectedForLong(StampOf(2, life: 1), at: 10_000));
     }
 
     [Fact]
     public void A_peer_is_a_stale_copy_if_its_rejections_have_lasted_and_continued_after_the_given_time()
     {
         Assert.False(_gate.IsStaleCopy(N2, Ms(0)));
-        IsRefusedForLong(Fork, at: 5000);
+        IsRejectedForLong(Fork, at: 5000);
         Assert.False(_gate.IsStaleCopy(N2, Ms(0)));
-        IsRefusedForLong(Fork, at: 7000);
-        IsRefusedForLong(Fork, at: 8000);
+        IsRejectedForLong(Fork, at: 7000);
+        IsRejectedForLong(Fork, at: 8000);
         Assert.True(_gate.IsStaleCopy(N2, Ms(7999)));
         Assert.False(_gate.IsStaleCopy(N2, Ms(8000)));
     }
@@ -143,5 +143,5 @@ public sealed class PeerGateTests
     private SenderVerdict Judge(DirectoryStamp sender, int at = 0, uint answering = 0, bool hasLeader = false) =>
         _gate.Judge(N2, sender, StampOf(1), Parse("2").Members[0], isAnswer: false, Life(answering), hasLeader, Ms(at));
 
-    private bool IsRefusedForLong(DirectoryStamp sender, int at) => _gate.RecordRejection(N2, sender, Ms(at), Ms(2000));
+    private bool IsRejectedForLong(DirectoryStamp sender, int at) => _gate.RecordRejection(N2, sender, Ms(at), Ms(2000));
 }

@@ -39,8 +39,8 @@ public sealed class ImpossiblePairsTests
         RaftNode node = cluster[1].Raft;
         (HardState, long, long, bool) before = (node.HardState, node.CommitIndex, node.Log.LastIndex, node.IsLeader);
         cluster.Deliver(from, 1, message);
-        RefusedWord refused = Assert.Single(cluster[1].Refused);
-        Assert.Equal((new NodeId(from), expected), (refused.From, refused.Word));
+        RefusedWord rejected = Assert.Single(cluster[1].Rejected);
+        Assert.Equal((new NodeId(from), expected), (rejected.From, rejected.Word));
         Assert.Equal(before, (node.HardState, node.CommitIndex, node.Log.LastIndex, node.IsLeader));
         Assert.Equal((true, 0L), (node.Counts, node.ConfirmedRound));
         Assert.DoesNotContain(cluster.Mail, letter => letter.Message is not HeartbeatResponse { Round: 0 });
@@ -52,7 +52,7 @@ public sealed class ImpossiblePairsTests
         Cluster cluster = InTermFive(Role.Follower);
         var entry = new Entry(new LogPosition(5, 3), EntryKind.Membership, new byte[] { 9 });
         cluster.Deliver(2, 1, new AppendRequest(5, new LogPosition(1, 2), 3, 0, 1), entry);
-        Assert.Equal(ImpossibleWord.UnreadableMembers, Assert.Single(cluster[1].Refused).Word);
+        Assert.Equal(ImpossibleWord.UnreadableMembers, Assert.Single(cluster[1].Rejected).Word);
         Assert.Equal(2, cluster[1].Raft.Log.LastIndex);
     }
 

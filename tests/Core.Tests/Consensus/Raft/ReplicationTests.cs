@@ -23,14 +23,14 @@ public sealed class ReplicationTests
 
     [Theory]
     [MemberData(nameof(FigureSeven))]
-    public void Figure_7_logs_are_repaired_with_one_rejection_per_term_in_conflict(string name, long[] follower, int refusalsMax)
+    public void Figure_7_logs_are_repaired_with_one_rejection_per_term_in_conflict(string name, long[] follower, int rejectionsMax)
     {
         var cluster = new Cluster(3, logs: [Leader, Leader, follower], term: 7);
         cluster.Cut(1, 3);
         Member leader = cluster.Elect(1);
         leader.Propose(99);
         cluster.Heal();
-        int refusals = 0;
+        int rejections = 0;
         for (int beats = 0; beats < 10; beats++)
         {
             cluster.Beat(1);
@@ -38,14 +38,14 @@ public sealed class ReplicationTests
             {
                 Letter letter = cluster.Mail[0];
                 cluster.Mail.RemoveAt(0);
-                if (letter is { From: 3, Message: AppendRejected }) refusals++;
+                if (letter is { From: 3, Message: AppendRejected }) rejections++;
                 cluster.Deliver(letter);
             }
         }
 
         Assert.Equal("1 1 1 4 4 5 5 6 6 6 8 8", Cluster.Terms(cluster[3].Raft));
         Assert.Equal(12, cluster[3].Raft.CommitIndex);
-        Assert.True(refusals <= refusalsMax, $"({name}) took {refusals} refusals");
+        Assert.True(rejections <= rejectionsMax, $"({name}) took {rejections} refusals");
     }
 
     [Fact]

@@ -36,13 +36,13 @@ public sealed class GatedGetTests
     [Fact]
     public void A_read_that_is_not_admitted_gets_no_value()
     {
-        AssertRefused(ReadConsistency.Linearizable, TimeSpan.Zero);
-        AssertRefused(ReadConsistency.Lease, LeaseEnd);
+        AssertRejected(ReadConsistency.Linearizable, TimeSpan.Zero);
+        AssertRejected(ReadConsistency.Lease, LeaseEnd);
         _gate.Hide();
-        AssertRefused(ReadConsistency.Eventual, TimeSpan.Zero);
+        AssertRejected(ReadConsistency.Eventual, TimeSpan.Zero);
     }
 
-    private void AssertRefused(ReadConsistency consistency, TimeSpan now)
+    private void AssertRejected(ReadConsistency consistency, TimeSpan now)
     {
         Assert.False(_gate.TryGet(_driver.Store, consistency, now, "k"u8, out KeyValueRecord? record));
         Assert.Null(record);

@@ -151,10 +151,10 @@ public sealed class PeerProgressTests
     [InlineData(8, 6, 7)]
     [InlineData(8, 8, 8)]
     [InlineData(8, 2, 6)]
-    public void A_rejection_ends_pipelining_and_probes_between_the_match_and_the_rejected_position(long refused, long agreeAt, long next)
+    public void A_rejection_ends_pipelining_and_probes_between_the_match_and_the_rejected_position(long rejected, long agreeAt, long next)
     {
         PeerProgress peer = In(ReplicationState.Replicate);
-        Assert.True(peer.OnRejected(refused, agreeAt));
+        Assert.True(peer.OnRejected(rejected, agreeAt));
         AssertProbes(peer, match: 5, next);
     }
 
@@ -162,7 +162,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Probe, 9)]
     [InlineData(ReplicationState.Replicate, 5)]
     [InlineData(ReplicationState.Snapshot, 10)]
-    public void A_late_rejection_is_ignored(ReplicationState state, long refused) => Assert.False(In(state).OnRejected(refused, 0));
+    public void A_late_rejection_is_ignored(ReplicationState state, long rejected) => Assert.False(In(state).OnRejected(rejected, 0));
 
     [Fact]
     public void A_new_peer_counts_from_the_next_round_and_takes_its_attributes_from_the_membership()

@@ -42,7 +42,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
     [Fact]
     public void A_truncation_that_also_finds_no_free_space_leaves_every_batch_waiting()
     {
-        _log.RefusesCuts = true;
+        _log.RejectsCuts = true;
         Assert.Equal("", Step(Stuck(), new PersistBatch { TruncateFrom = 1 }));
         Assert.Equal(2, _work.Waiting);
     }
@@ -75,7 +75,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
     [Fact]
     public void A_rejected_drop_has_dropped_nothing()
     {
-        _log.RefusesDrops = true;
+        _log.RejectsDrops = true;
         Assert.Equal("", Step(Stuck(), new PersistBatch { DropBefore = 5 }));
         Assert.Equal(0, _work.DroppedBefore);
     }

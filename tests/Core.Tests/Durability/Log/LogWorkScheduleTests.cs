@@ -119,12 +119,12 @@ public sealed class LogWorkScheduleTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Finish_returns_whether_there_was_space_for_the_final_record(bool isRefused)
+    public void Finish_returns_whether_there_was_space_for_the_final_record(bool isRejected)
     {
         LogWork work = Begin(Options);
-        _log.RefusesFinish = isRefused;
+        _log.RejectsFinish = isRejected;
         work.BeginStop(committed: 1);
-        Assert.Equal(!isRefused, work.Finish());
+        Assert.Equal(!isRejected, work.Finish());
         Assert.Equal([1], _log.Committed);
     }
 

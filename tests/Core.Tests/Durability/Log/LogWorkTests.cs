@@ -176,7 +176,7 @@ public sealed class LogWorkTests : IDisposable
         work.Add(Entries(1, first: 10, count: 1, bytes: 1000));
         work.Add(new PersistBatch { Ticket = 2, DropBefore = 9 });
         _log.Room = 0;
-        _log.RefusesDrops = true;
+        _log.RejectsDrops = true;
         Assert.True(work.Step(_now).Refused);
         Assert.False(work.IsDue(_now));
         work.Add(new PersistBatch { Ticket = 3, DropBefore = 9 });
@@ -197,9 +197,9 @@ public sealed class LogWorkTests : IDisposable
 
         // Commands in flight still fit, but new ones should not be admitted.
         Assert.True(work.IsFull);
-        PersistBatch refused = Entries(2, first: 2, count: 1, bytes: 900);
-        (refused.LeavesFree, refused.FullBelow) = (4_000, 4_800);
-        work.Add(refused);
+        PersistBatch rejected = Entries(2, first: 2, count: 1, bytes: 900);
+        (rejected.LeavesFree, rejected.FullBelow) = (4_000, 4_800);
+        work.Add(rejected);
         Assert.True(work.Step(_now).Refused);
 
         // A snapshot has been written, and free space is measured again automatically.

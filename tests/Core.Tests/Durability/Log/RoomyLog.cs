@@ -37,11 +37,11 @@ internal sealed class RoomyLog : ILogStorage
 
     public long RoomHeldBack { get; set; }
 
-    public bool RefusesDrops { get; set; }
+    public bool RejectsDrops { get; set; }
 
-    public bool RefusesCuts { get; set; }
+    public bool RejectsCuts { get; set; }
 
-    public bool RefusesFinish { get; set; }
+    public bool RejectsFinish { get; set; }
 
     public long LargestWrite { get; private set; }
 
@@ -53,8 +53,8 @@ internal sealed class RoomyLog : ILogStorage
     {
         long bytes = batch.Fills.Sum(fill => (long)fill.Size);
         foreach (ref readonly Entry entry in batch.Entries) bytes += entry.Size;
-        if (bytes > Room || (batch.DropBefore is not null && RefusesDrops)) throw new DiskFullException("no room");
-        if (batch.TruncateFrom is not null && RefusesCuts) throw new DiskFullException("no room");
+        if (bytes > Room || (batch.DropBefore is not null && RejectsDrops)) throw new DiskFullException("no room");
+        if (batch.TruncateFrom is not null && RejectsCuts) throw new DiskFullException("no room");
         LargestWrite = Math.Max(LargestWrite, bytes);
         Room -= bytes;
         if (batch.DropBefore is not null) Room += RoomOfDrop;
@@ -65,7 +65,7 @@ internal sealed class RoomyLog : ILogStorage
 
     public void Sync() => Calls.Add("sync");
 
-    public void Finish() => Calls.Add(RefusesFinish ? throw new DiskFullException("no room") : "stop");
+    public void Finish() => Calls.Add(RejectsFinish ? throw new DiskFullException("no room") : "stop");
 
     public ScrubStep Scrub(int bytesMax) => new(bytesMax, EndsPass: false);
 

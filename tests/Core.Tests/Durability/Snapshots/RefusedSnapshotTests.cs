@@ -11,7 +11,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Snapshots;
 
 /// <summary>A snapshot that a node does not install changes neither the node's pending work nor its role (Y4, W1).</summary>
-public sealed class RefusedSnapshotTests
+public sealed class RejectedSnapshotTests
 {
     private static readonly SnapshotId Sent = new(new LogPosition(1, 20), 100, 7);
 

@@ -146,7 +146,7 @@ public sealed class CallQueueTests
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
-        Refuse(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
+        Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.Close();
         BeginTerm();
         _test.Advance(Shop.Patience * 3);
@@ -197,7 +197,7 @@ public sealed class CallQueueTests
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
-        Refuse(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
+        Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.OnFailed(Assert.Single(Drain(queue, TimeSpan.Zero)), "down", TimeSpan.Zero);
         _test.Advance(Shop.Patience * 2);
         queue.Close();
@@ -229,7 +229,7 @@ public sealed class CallQueueTests
     {
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
-        while (queue.Next(TimeSpan.Zero) is { } tried) Refuse(queue, tried);
+        while (queue.Next(TimeSpan.Zero) is { } tried) Reject(queue, tried);
         queue.OnRejected(queue.NextOffer(Hour)!, "too long", Hour);
         Assert.Equal("invoice/1", queue.NextOffer(queue.OfferAt!.Value)?.Call.Id.Key);
     }
@@ -240,7 +240,7 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency: 1);
         Place(100);
         int asked = 0;
-        for (; queue.Next(TimeSpan.Zero) is { } tried; asked++) Refuse(queue, tried, bytes: 256 << 10);
+        for (; queue.Next(TimeSpan.Zero) is { } tried; asked++) Reject(queue, tried, bytes: 256 << 10);
         Assert.Equal(64, asked);
         queue.OnEnded(queue.NextOffer(Hour)!);
         Assert.Single(Drain(queue, Hour));
@@ -259,7 +259,7 @@ public sealed class CallQueueTests
         queue.OnEnded(tried);
     }
 
-    private static void Refuse(CallQueue queue, TriedCall tried, int bytes = 0)
+    private static void Reject(CallQueue queue, TriedCall tried, int bytes = 0)
     {
         queue.OnOutcome(tried, tried.Call.EndAs(CallOutcome.Answered, new byte[bytes]), TimeSpan.Zero);
         queue.OnRejected(tried, "not raised", TimeSpan.Zero);

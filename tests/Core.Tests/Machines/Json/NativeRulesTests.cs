@@ -34,14 +34,14 @@ public sealed class NativeRulesTests
     [Fact]
     public void Startup_rejects_the_same_states_as_the_runtime_with_the_same_messages()
     {
-        RefusedAlike(new Box<List<string>>([]));
-        RefusedAlike(new Box<Box<ImmutableHashSet<int>>>(new([])));
-        RefusedAlike(new Box<Settable?>(null));
-        RefusedAlike(new Box<Unrestored?>(null));
-        RefusedAlike(new Box<Counts>(Counts.Empty));
-        RefusedAlike(Local);
+        AssertRejectedAlike(new Box<List<string>>([]));
+        AssertRejectedAlike(new Box<Box<ImmutableHashSet<int>>>(new([])));
+        AssertRejectedAlike(new Box<Settable?>(null));
+        AssertRejectedAlike(new Box<Unrestored?>(null));
+        AssertRejectedAlike(new Box<Counts>(Counts.Empty));
+        AssertRejectedAlike(Local);
 
-        static void RefusedAlike<T>(T state) => Assert.Equal(
+        static void AssertRejectedAlike<T>(T state) => Assert.Equal(
             Assert.Throws<NotSupportedException>(() => Documents.Format(state, version: 1)).Message,
             Assert.Throws<NotSupportedException>(() => Native(state)).Message);
     }
@@ -59,8 +59,8 @@ public sealed class NativeRulesTests
     public void A_loss_inside_a_record_in_a_dictionary_is_never_saved()
     {
         var state = ImmutableSortedDictionary<int, Box<Payment>>.Empty;
-        CaptureFailedException refusal = Assert.Throws<CaptureFailedException>(() => Native(state).Pieces(state.Add(1, new(new Cash()))));
-        Assert.Contains("state[].value.Value is a Cash", refusal.Message, StringComparison.Ordinal);
+        CaptureFailedException rejection = Assert.Throws<CaptureFailedException>(() => Native(state).Pieces(state.Add(1, new(new Cash()))));
+        Assert.Contains("state[].value.Value is a Cash", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

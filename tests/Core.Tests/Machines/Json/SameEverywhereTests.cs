@@ -139,15 +139,15 @@ public sealed class SameEverywhereTests
     {
         ImmutableList<Box<DateTime>> later = [Local];
         Assert.Contains("state[].Value is a DateTime", Assert.Throws<CaptureFailedException>(() => Format(later.Clear(), 1).Pieces(later)).Message, StringComparison.Ordinal);
-        Assert.Contains("command.Value is a DateTime", Refusal(Local), StringComparison.Ordinal);
-        Assert.Contains("command has another order in each process", Refusal(ImmutableHashSet.Create("a")), StringComparison.Ordinal);
+        Assert.Contains("command.Value is a DateTime", RejectionReason(Local), StringComparison.Ordinal);
+        Assert.Contains("command has another order in each process", RejectionReason(ImmutableHashSet.Create("a")), StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_error_for_a_command_of_an_unnamed_derived_type_names_the_attribute_to_add()
     {
-        Assert.Contains("[JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on Unnamed", Refusal<Unnamed>(new Unnamed.Kind()), StringComparison.Ordinal);
-        Assert.Contains(")] on HalfNamed", Refusal(new Box<HalfNamed>(new HalfNamed.Second())), StringComparison.Ordinal);
+        Assert.Contains("[JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on Unnamed", RejectionReason<Unnamed>(new Unnamed.Kind()), StringComparison.Ordinal);
+        Assert.Contains(")] on HalfNamed", RejectionReason(new Box<HalfNamed>(new HalfNamed.Second())), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -173,7 +173,7 @@ public sealed class SameEverywhereTests
         }
     }
 
-    private static string Refusal<T>(T command) => Assert.Throws<NotSupportedException>(() => new Printer<T>(version: 1).Encode(command)).Message;
+    private static string RejectionReason<T>(T command) => Assert.Throws<NotSupportedException>(() => new Printer<T>(version: 1).Encode(command)).Message;
 
     private sealed record Box<T>(T Value);
 

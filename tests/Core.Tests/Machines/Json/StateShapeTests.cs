@@ -63,8 +63,8 @@ public sealed class StateShapeTests
         Assert.True(_options.IsReadOnly);
         Assert.Equal("\"NaN\"", JsonSerializer.Serialize(double.NaN, _options));
         var json = (JsonTypeInfo<Box<int>>)_options.GetTypeInfo(typeof(Box<int>));
-        var refused = Assert.Throws<InvalidDataException>(() => StateShape.Read("""{"Value":1,"More":2}"""u8, json, "A snapshot"));
-        Assert.StartsWith("A snapshot cannot be read as Box", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<InvalidDataException>(() => StateShape.Read("""{"Value":1,"More":2}"""u8, json, "A snapshot"));
+        Assert.StartsWith("A snapshot cannot be read as Box", rejected.Message, StringComparison.Ordinal);
     }
 
     internal sealed record Box<T>(T Value);

@@ -58,11 +58,11 @@ public sealed partial class StreamingTests
         var state = ImmutableSortedDictionary<int, ImmutableList<Plain>>.Empty.Add(1, items);
         using JsonCapture capture = Format(state.Clear()).Capture(state, pieceBytes: 1000, FeatureLevel.Second);
         var piece = new ArrayBufferWriter<byte>();
-        var refusal = Assert.Throws<CaptureFailedException>(() =>
+        var rejection = Assert.Throws<CaptureFailedException>(() =>
         {
             for (; capture.WriteNext(piece); piece.Clear()) Assert.Equal(0, piece.WrittenSpan[0]);
         });
-        Assert.Contains("state[].value[] is a Richer and comes back as a Plain", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("state[].value[] is a Richer and comes back as a Plain", rejection.Message, StringComparison.Ordinal);
         Assert.Throws<CaptureFailedException>(() => capture.WriteNext(piece));
     }
 
@@ -70,8 +70,8 @@ public sealed partial class StreamingTests
     public void A_large_collection_with_a_comparer_of_its_own_gives_no_snapshot()
     {
         ImmutableSortedSet<int> state = Enumerable.Range(0, 100).ToImmutableSortedSet(Comparer<int>.Create((a, b) => b - a));
-        var refusal = Assert.Throws<CaptureFailedException>(() => Format(ImmutableSortedSet<int>.Empty).Pieces(state));
-        Assert.Contains("state loses its comparer", refusal.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<CaptureFailedException>(() => Format(ImmutableSortedSet<int>.Empty).Pieces(state));
+        Assert.Contains("state loses its comparer", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,8 +112,8 @@ public sealed partial class StreamingTests
     public void A_document_that_is_truncated_or_of_another_type_is_rejected(string text)
     {
         IEnumerable<byte[]> pieces = [.. Encoding.UTF8.GetBytes(text).Select(unit => new byte[] { 0, unit }), [1]];
-        var refusal = Assert.Throws<InvalidDataException>(() => Format(ImmutableList<Plain>.Empty).Restore(pieces));
-        Assert.Contains("ImmutableList<Plain>", refusal.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<InvalidDataException>(() => Format(ImmutableList<Plain>.Empty).Restore(pieces));
+        Assert.Contains("ImmutableList<Plain>", rejection.Message, StringComparison.Ordinal);
     }
 
     private static Node Draw(TestDice dice, int size)

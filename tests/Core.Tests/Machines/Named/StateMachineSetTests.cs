@@ -54,10 +54,10 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
         using var set = new StateMachineSet(null, new NamedStateMachine("a", _a));
         using IStateRestore restore = set.BeginRestore();
         Assert.False(set.CanApply("s"u8));
-        var refused = Assert.Throws<InvalidDataException>(() => set.Apply(new(7), "s"u8, new ArrayBufferWriter<byte>()));
-        Assert.StartsWith("Entry 7 is a command for the key-value store", refused.Message, StringComparison.Ordinal);
-        refused = Assert.Throws<InvalidDataException>(() => restore.Read("s"u8));
-        Assert.StartsWith("A snapshot holds the key-value store", refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<InvalidDataException>(() => set.Apply(new(7), "s"u8, new ArrayBufferWriter<byte>()));
+        Assert.StartsWith("Entry 7 is a command for the key-value store", rejected.Message, StringComparison.Ordinal);
+        rejected = Assert.Throws<InvalidDataException>(() => restore.Read("s"u8));
+        Assert.StartsWith("A snapshot holds the key-value store", rejected.Message, StringComparison.Ordinal);
         Assert.Equal((0UL, 0UL, 0UL), (set.StateDigest, set.ComputeDigest(), restore.StateDigest));
     }
 

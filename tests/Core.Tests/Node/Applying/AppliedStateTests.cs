@@ -41,8 +41,8 @@ public sealed class AppliedStateTests : IDisposable
     [Fact]
     public void The_state_machine_cannot_reject_an_entry_that_never_reaches_it()
     {
-        using var refusesAll = new Core.StateMachine.Named.StateMachineSet(null);
-        var applier = new Applier(refusesAll, new SessionOptions());
+        using var rejectsAll = new Core.StateMachine.Named.StateMachineSet(null);
+        var applier = new Applier(rejectsAll, new SessionOptions());
         Assert.NotNull(applier.RejectionOf(InSession(1, [])));
         Assert.Null(applier.RejectionOf(InSession(SessionEnvelope.ClosingSequence, [])));
     }
@@ -165,15 +165,15 @@ public sealed class AppliedStateTests : IDisposable
     {
         using SnapshotRestore restore = Applier.BeginRestore();
         Member[] voter = [new(new NodeId(1), MembershipRole.Voter)];
-        Refused(SnapshotSection.Digest, new byte[31], "not 32 or 40 bytes long");
-        Refused(SnapshotSection.Digest, Parts.Bytes(0L, 999L, 0L, 0L), "state digest mismatch");
-        Refused(SnapshotSection.Membership, [1], "member list cannot be read");
-        Refused(SnapshotSection.Membership, MembershipFormat.Write(new Membership(voter, level: new FeatureLevel(7, 3))), "Install DEngine 7.3");
+        AssertRejected(SnapshotSection.Digest, new byte[31], "not 32 or 40 bytes long");
+        AssertRejected(SnapshotSection.Digest, Parts.Bytes(0L, 999L, 0L, 0L), "state digest mismatch");
+        AssertRejected(SnapshotSection.Membership, [1], "member list cannot be read");
+        AssertRejected(SnapshotSection.Membership, MembershipFormat.Write(new Membership(voter, level: new FeatureLevel(7, 3))), "Install DEngine 7.3");
         restore.NeedsData = true;
-        Refused(SnapshotSection.Omitted, [], "for a witness");
+        AssertRejected(SnapshotSection.Omitted, [], "for a witness");
         Assert.True(restore.LacksData);
 
-        void Refused(SnapshotSection section, byte[] piece, string words) =>
+        void AssertRejected(SnapshotSection section, byte[] piece, string words) =>
             Assert.Contains(words, Assert.Throws<InvalidDataException>(() => restore.Read(section, piece)).Message, StringComparison.Ordinal);
     }
 

@@ -39,8 +39,8 @@ public sealed class AdminRequestClientTests
         cluster.StartLearner(4, MemberAttributes.ReadOnly);
         cluster.StartLearner(5);
         cluster.Run(seconds: 5);
-        OrderResult refused = cluster.Order(at: 2, MemberOrder.Change([new(5), new(4)], []));
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), refused);
+        OrderResult rejected = cluster.Order(at: 2, MemberOrder.Change([new(5), new(4)], []));
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), rejected);
         Assert.Equal("n1 n2 n3 (n4) (n5)", cluster[1].Raft.Membership.ToString());
         Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.Change([new(5)], [new(3)])).Answer.Status);
         Assert.Equal("n1 n2 (n4) n5", cluster[1].Raft.Membership.ToString());
@@ -72,7 +72,7 @@ public sealed class AdminRequestClientTests
     {
         Node node = new LoneNode().Start(voters: 3);
         for (int i = 0; i < 16; i++) Assert.Null(node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue).Result);
-        PendingOrder refused = node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue);
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), refused.Result);
+        PendingOrder rejected = node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue);
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), rejected.Result);
     }
 }

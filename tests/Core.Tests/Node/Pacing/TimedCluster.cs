@@ -85,12 +85,12 @@ internal sealed class TimedCluster
 
         public TimeSpan Took { get; private set; }
 
-        public Rejection? Refusal { get; private set; }
+        public Rejection? RejectedWith { get; private set; }
 
         public void Answer(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
         {
             Assert.Null(Outcome);
-            (Outcome, Refusal, Took) = (outcome, RejectionCodec.Read(outcome, reply), now - madeAt);
+            (Outcome, RejectedWith, Took) = (outcome, RejectionCodec.Read(outcome, reply), now - madeAt);
         }
     }
 

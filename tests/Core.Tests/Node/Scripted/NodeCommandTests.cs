@@ -126,7 +126,7 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
-    public void A_node_that_knows_no_leader_rejects_a_command() => AssertRefuses(new ScriptedNode(), CommandStatus.NoLeader);
+    public void A_node_that_knows_no_leader_rejects_a_command() => AssertRejects(new ScriptedNode(), CommandStatus.NoLeader);
 
     [Fact]
     public void A_follower_needs_a_link_to_the_leader_and_to_no_other()
@@ -136,7 +136,7 @@ public sealed class NodeCommandTests
         follower.Submit(1);
         Assert.Empty(follower.Commands);
         follower.Unlinked.Add(2);
-        AssertRefuses(follower, CommandStatus.NoLeader);
+        AssertRejects(follower, CommandStatus.NoLeader);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class NodeCommandTests
         Assert.Equal((true, 0), (leader.Node.IsConnectedToQuorum, leader.Commands.Count));
         leader.Unlinked.Add(2);
         Assert.False(leader.Node.IsConnectedToQuorum);
-        AssertRefuses(leader, CommandStatus.NoLeader);
+        AssertRejects(leader, CommandStatus.NoLeader);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class NodeCommandTests
     {
         ScriptedNode leader = Leading();
         Assert.True(leader.Node.TransferLeadership(new NodeId(2), leader.Now));
-        AssertRefuses(leader, CommandStatus.NoLeader);
+        AssertRejects(leader, CommandStatus.NoLeader);
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class NodeCommandTests
     {
         ScriptedNode leader = Leading();
         leader.Node.BeginStopping(leader.Now);
-        AssertRefuses(leader, CommandStatus.NoLeader);
+        AssertRejects(leader, CommandStatus.NoLeader);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class NodeCommandTests
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Doubt();
-        AssertRefuses(follower, CommandStatus.NoLeader);
+        AssertRejects(follower, CommandStatus.NoLeader);
     }
 
     [Fact]
@@ -180,12 +180,12 @@ public sealed class NodeCommandTests
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Abandon();
-        AssertRefuses(follower, CommandStatus.NoLeader);
+        AssertRejects(follower, CommandStatus.NoLeader);
     }
 
     [Fact]
     public void A_command_that_the_state_machine_cannot_apply_does_not_enter_the_log() =>
-        AssertRefuses(Leading(), CommandStatus.Malformed, EchoMachine.Unknown);
+        AssertRejects(Leading(), CommandStatus.Malformed, EchoMachine.Unknown);
 
     [Fact]
     public void A_follower_leaves_it_to_the_leader_whether_there_is_space_for_a_command_and_whether_it_can_be_applied()
@@ -234,7 +234,7 @@ public sealed class NodeCommandTests
         Assert.Empty(leader.Replies[1]);
     }
 
-    private static void AssertRefuses(ScriptedNode node, CommandStatus expected, byte filling = 1)
+    private static void AssertRejects(ScriptedNode node, CommandStatus expected, byte filling = 1)
     {
         (long, int) before = (node.Raft.Log.LastIndex, node.Node.PendingWrites);
         node.Submit(9, filling: filling);

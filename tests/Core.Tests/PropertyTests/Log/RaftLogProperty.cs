@@ -82,9 +82,9 @@ internal static class RaftLogProperty
         {
             entries.ForEach(assembly.Add);
         }
-        catch (StorageDamagedException refusal)
+        catch (StorageDamagedException rejection)
         {
-            Holds(!isIncomplete && refusal.Message.StartsWith($"Log entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
+            Holds(!isIncomplete && rejection.Message.StartsWith($"Log entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
             return;
         }
 

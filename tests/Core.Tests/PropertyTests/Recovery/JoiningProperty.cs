@@ -112,17 +112,17 @@ internal static class JoiningProperty
     /// <summary>Checks that the only voter fails to start and leaves its log unchanged, because the snapshot may still be put back.</summary>
     private static void StartInVain(FoundStorage storage, string lost)
     {
-        string refusal = "";
+        string rejection = "";
         try
         {
             NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter: true);
         }
-        catch (StorageDamagedException refused)
+        catch (StorageDamagedException rejected)
         {
-            refusal = refused.Message;
+            rejection = rejected.Message;
         }
 
-        Holds(refusal.Contains(lost, StringComparison.Ordinal), "the only voter does not cut its log for a lost snapshot, and names that");
+        Holds(rejection.Contains(lost, StringComparison.Ordinal), "the only voter does not cut its log for a lost snapshot, and names that");
         SameList("what a refused start changes", [], storage.Changes);
         SameList("the states that a refused start keeps", [], storage.Restored);
     }

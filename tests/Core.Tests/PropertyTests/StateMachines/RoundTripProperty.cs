@@ -42,10 +42,10 @@ internal static class RoundTripProperty
     public static void Judge(object? written, object? read, string? path)
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new Converter(new Holder(read)));
-        string? refusal = Thrown.By<NotSupportedException>(() => RoundTrip.Write(new Holder(written), json, "state"))?.Message;
-        if (path is null ? refusal is not null : refusal?.Contains($": state.Item{path} ", StringComparison.Ordinal) != true)
+        string? rejection = Thrown.By<NotSupportedException>(() => RoundTrip.Write(new Holder(written), json, "state"))?.Message;
+        if (path is null ? rejection is not null : rejection?.Contains($": state.Item{path} ", StringComparison.Ordinal) != true)
             throw new XunitException(
-                $"a {written?.GetType().Name} comes back {(path is null ? "the same" : $"changed at Item{path}")}, and is: {refusal ?? "taken"}");
+                $"a {written?.GetType().Name} comes back {(path is null ? "the same" : $"changed at Item{path}")}, and is: {rejection ?? "taken"}");
     }
 
     /// <summary>A converter's exception becomes a rejection with its message. Out of memory does not, because the value is not the cause.</summary>
@@ -53,8 +53,8 @@ internal static class RoundTripProperty
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new FailingConverter(isOfRead, failure));
         Exception? thrown = Thrown.By<Exception>(() => RoundTrip.Write(new Holder(1), json, "state"));
-        bool isRefused = thrown is NotSupportedException && thrown.Message.Contains($"survive JSON: {failure.Message} ", StringComparison.Ordinal);
-        if (failure is OutOfMemoryException ? thrown != failure : !isRefused)
+        bool isRejected = thrown is NotSupportedException && thrown.Message.Contains($"survive JSON: {failure.Message} ", StringComparison.Ordinal);
+        if (failure is OutOfMemoryException ? thrown != failure : !isRejected)
             throw new XunitException($"a converter throws {failure.GetType().Name}, and the value is: {thrown?.Message ?? "taken"}");
     }
 

@@ -41,10 +41,10 @@ internal static class StateShapeProperty
                 (type, path) = (outer.MakeGenericType(type), path is null ? null : (outer == typeof(Box<>) ? ".Item" : "[]") + path);
             }
 
-            string? refusal = Thrown.By<NotSupportedException>(() => StateShape.Check(Options.GetTypeInfo(type)))?.Message;
-            if (path is null ? refusal is not null : refusal?.Contains($": state{path} ", StringComparison.Ordinal) != true)
+            string? rejection = Thrown.By<NotSupportedException>(() => StateShape.Check(Options.GetTypeInfo(type)))?.Message;
+            if (path is null ? rejection is not null : rejection?.Contains($": state{path} ", StringComparison.Ordinal) != true)
                 throw new XunitException(
-                    $"the state {type} is {(path is null ? "fit" : $"unfit at state{path}")}, and the answer is: {refusal ?? "taken"}");
+                    $"the state {type} is {(path is null ? "fit" : $"unfit at state{path}")}, and the answer is: {rejection ?? "taken"}");
         }
     }
 

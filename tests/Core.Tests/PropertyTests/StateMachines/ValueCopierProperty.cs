@@ -54,8 +54,8 @@ internal static class ValueCopierProperty
         (JsonFormat<T> format, ValueCopier copier) = Formats<T>.Of(options, strictness, isNative);
         using JsonScope.Entered entered = new JsonScope(format.Rules).Enter();
         if (!copier.TryVerify(value, "value", format.Rules)) return false;
-        return Thrown.By<NotSupportedException>(() => RoundTrip.Write(value, format.Exact, "value", format.Rules)) is not { } refusal ? true
-            : throw new XunitException($"{value} is spared under options {options} ({strictness}, native: {isNative}), but: {refusal.Message}");
+        return Thrown.By<NotSupportedException>(() => RoundTrip.Write(value, format.Exact, "value", format.Rules)) is not { } rejection ? true
+            : throw new XunitException($"{value} is spared under options {options} ({strictness}, native: {isNative}), but: {rejection.Message}");
     }
 
     private static void Judge<T>(TestDice dice, T value) =>

@@ -9,7 +9,7 @@ public sealed class TunnelTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void After_a_lost_connection_the_given_endpoint_is_dialled_within_a_second(bool membersRefuse)
+    public void After_a_lost_connection_the_given_endpoint_is_dialled_within_a_second(bool membersReject)
     {
         var nodes = new ScriptedNodes();
         var router = new ClientRouter(1, new ClientRouterOptions(), nodes, new DeterministicRandom(7));
@@ -22,7 +22,7 @@ public sealed class TunnelTests
         nodes.Dialled.Clear();
         while (nodes.Dialled is not [.., { Endpoint: 0 }] && now < TimeSpan.FromSeconds(30))
         {
-            if (membersRefuse && nodes.Dialled is [.., var last]) router.OnClosed(last.Connection, now);
+            if (membersReject && nodes.Dialled is [.., var last]) router.OnClosed(last.Connection, now);
             router.Tick(now += TimeSpan.FromMilliseconds(10));
         }
 

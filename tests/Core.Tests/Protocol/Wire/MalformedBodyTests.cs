@@ -108,8 +108,8 @@ public sealed class MalformedBodyTests
         {
             bool hasAfter = sample.Kind == MessageKind.ClientScan && !sample.Expected.Beside.EndsWith("none", StringComparison.Ordinal);
             byte[] body = [.. sample.ToFrame()[FrameFormat.BodyOffset..], 0];
-            DecodeError refusal = sample.Kind == MessageKind.LoginNotice ? DecodeError.InvalidField : DecodeError.TrailingBytes;
-            Assert.Equal(hasAfter ? DecodeError.None : refusal, Decode(RawFrame.Of((byte)sample.Kind, body)));
+            DecodeError rejection = sample.Kind == MessageKind.LoginNotice ? DecodeError.InvalidField : DecodeError.TrailingBytes;
+            Assert.Equal(hasAfter ? DecodeError.None : rejection, Decode(RawFrame.Of((byte)sample.Kind, body)));
         }
     }
 
@@ -193,11 +193,11 @@ public sealed class MalformedBodyTests
     {
         byte[] append = AppendBody;
         BinaryPrimitives.WriteInt32LittleEndian(append.AsSpan(CountAt), count);
-        Assert.Equal(0, AllocatedRefusing(RawFrame.Of((byte)MessageKind.AppendRequest, append)));
+        Assert.Equal(0, BytesAllocatedToReject(RawFrame.Of((byte)MessageKind.AppendRequest, append)));
 
         byte[] scan = Sample.Of(1, ReadStatus.Ready, false, 1, []).ToFrame()[FrameFormat.BodyOffset..];
         BinaryPrimitives.WriteInt32LittleEndian(scan.AsSpan(18), count);
-        Assert.Equal(0, AllocatedRefusing(RawFrame.Of((byte)MessageKind.ClientScanResult, scan)));
+        Assert.Equal(0, BytesAllocatedToReject(RawFrame.Of((byte)MessageKind.ClientScanResult, scan)));
     }
 
     [Fact]
@@ -293,7 +293,7 @@ public sealed class MalformedBodyTests
 
     private DecodeError Decode(byte[] frame, ref RecordingHandler handler) => _decoder.Decode(frame, ref handler);
 
-    private long AllocatedRefusing(byte[] frame)
+    private long BytesAllocatedToReject(byte[] frame)
     {
         var handler = new RecordingHandler();
         _decoder.Decode(frame, ref handler);

@@ -206,8 +206,8 @@ public sealed class ArchiveUpkeepTests : IDisposable
         Assert.StartsWith("k=monthly", await _place.DescribeAsync(new RestorePoint { Revision = spans[0].FirstRevision }), StringComparison.Ordinal);
         Assert.StartsWith("k=kept", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
         Assert.Empty((await archive.VerifyAsync()).Findings);
-        RestorePointException refusal = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = last.Revision - 1 }));
-        Assert.Contains("have expired", refusal.Message, StringComparison.Ordinal);
+        RestorePointException rejection = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = last.Revision - 1 }));
+        Assert.Contains("have expired", rejection.Message, StringComparison.Ordinal);
     }
 
     /// <summary>The first and the last revision of each such file.</summary>

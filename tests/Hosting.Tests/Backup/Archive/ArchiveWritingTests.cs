@@ -57,8 +57,8 @@ public sealed class ArchiveWritingTests : IDisposable
 
         await _place.UntilArchivedAsync(last);
         Assert.StartsWith("k=after", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
-        RestorePointException refusal = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = lost }));
-        Assert.Contains("never archived", refusal.Message, StringComparison.Ordinal);
+        RestorePointException rejection = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = lost }));
+        Assert.Contains("never archived", rejection.Message, StringComparison.Ordinal);
         await cluster.UntilLoggedAsync("were removed from the log before they were archived");
     }
 
@@ -142,8 +142,8 @@ public sealed class ArchiveWritingTests : IDisposable
     public async Task An_unusable_archive_location_is_rejected_at_startup_without_echoing_its_secrets(string location, string cause)
     {
         await using var cluster = new EngineCluster(1, options => options.Backup.To = location);
-        ConfigurationException refusal = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));
-        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", refusal.Message, StringComparison.Ordinal);
+        ConfigurationException rejection = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains(cause, rejection.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", rejection.Message, StringComparison.Ordinal);
     }
 }

@@ -157,8 +157,8 @@ public sealed class DurableMachineTests
         await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.Any.CountAsync(FileTally.Poison));
         long index = await cluster.HaltedEverywhereAsync();
         await cluster.CheckpointAsync();
-        var refused = await Assert.ThrowsAsync<Core.StateMachine.CaptureFailedException>(() => cluster.Any.WriteSnapshotAsync(Stream.Null));
-        Assert.Contains("is not running on this node", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<Core.StateMachine.CaptureFailedException>(() => cluster.Any.WriteSnapshotAsync(Stream.Null));
+        Assert.Contains("is not running on this node", rejected.Message, StringComparison.Ordinal);
         int node = await cluster.FollowerAsync();
         await cluster.StopNodeAsync(node);
         await cluster.StartNodeAsync(node);

@@ -74,10 +74,10 @@ public sealed class HostedHandlerTests
         var counter = new Counter(this);
         Assert.Throws<ArgumentException>(() => new StoredEventOptions().AddHandler(counter).AddHandler(counter));
         Assert.Throws<ArgumentException>(() => new StoredEventOptions().AddHandler(counter, "two words"));
-        await AssertRefusedAsync("stalls", new StoredEventOptions().AddHandler(counter), "[seats]");
-        await AssertRefusedAsync("seats", new StoredEventOptions().AddHandler<IEvent>("All", (_, _, _) => Task.CompletedTask), "for each concrete type");
+        await AssertRejectedAsync("stalls", new StoredEventOptions().AddHandler(counter), "[seats]");
+        await AssertRejectedAsync("seats", new StoredEventOptions().AddHandler<IEvent>("All", (_, _, _) => Task.CompletedTask), "for each concrete type");
 
-        static async Task AssertRefusedAsync(string name, StoredEventOptions events, string advice)
+        static async Task AssertRejectedAsync(string name, StoredEventOptions events, string advice)
         {
             var services = new EngineServices { StateMachines = { ["seats"] = () => new Theatre() }, Events = { [name] = events } };
             Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => LoggedCluster.StartAsync(1, services))).Message, StringComparison.Ordinal);

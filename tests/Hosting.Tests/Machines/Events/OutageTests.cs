@@ -32,8 +32,8 @@ public sealed class OutageTests
         int placed = 0;
         await Waiting.UntilAsync(async () => !await TryAsync(PlaceAsync) && (await Node.GetStateMachineAsync("payments")).Events!.Bytes > 2 * Bound
             && (await Node.GetStateMachineAsync("orders")).Handlers[0].Pending == 0);
-        StorageFullException refused = await Assert.ThrowsAsync<StorageFullException>(PlaceAsync);
-        Assert.Contains("dengine machine show payments", refused.Message, StringComparison.Ordinal);
+        StorageFullException rejected = await Assert.ThrowsAsync<StorageFullException>(PlaceAsync);
+        Assert.Contains("dengine machine show payments", rejected.Message, StringComparison.Ordinal);
         Assert.InRange((await Node.GetStateMachineAsync("payments")).Events!.Bytes, 2 * Bound, (3 * Bound) + (2 * EventBytesMax));
 
         _isDown = false;

@@ -104,7 +104,7 @@ public sealed class EventReaderTests
         Assert.Equal("tea", bought.Item);
 
         await using DEngineClient client = cluster.ClientAt(1);
-        await RefusedAsync(client.Service("bell").GetNewestPositionAsync(), ErrorCodes.NotFound, "does not expose a service");
+        await AssertRejectedAsync(client.Service("bell").GetNewestPositionAsync(), ErrorCodes.NotFound, "does not expose a service");
     }
 
     private sealed class Bell() : JsonStateMachine<int, string, int>(0)

@@ -21,8 +21,8 @@ public sealed class LongHistoryTests
         Assert.True(Assert.Single(await desk.TakeAsync(1)).Is(out Noted? noted));
         Assert.Equal((200, Desk.CutText), (noted.Last.Length, noted.Last.Text));
 
-        ApplyFailedException refusal = await Assert.ThrowsAsync<ApplyFailedException>(async () => await desk.SendAsync(new Extend(1, Times: 100)));
-        Assert.Contains("is nested more than 256 deep", refusal.Message, StringComparison.Ordinal);
+        ApplyFailedException rejection = await Assert.ThrowsAsync<ApplyFailedException>(async () => await desk.SendAsync(new Extend(1, Times: 100)));
+        Assert.Contains("is nested more than 256 deep", rejection.Message, StringComparison.Ordinal);
         await engine.WriteSnapshotAsync(Stream.Null);
         Assert.Equal(Desk.CutText, (await desk.SendAsync(new Note(2, Times: 1))).Text);
     }

@@ -4,7 +4,7 @@ using static DEngine.Hosting.Tests.Services.Shops;
 namespace DEngine.Hosting.Tests.Services;
 
 /// <summary>One follower runs the next release of an application, and the leader still runs the previous one.</summary>
-public sealed class RolloutRefusalTests
+public sealed class RolloutRejectionTests
 {
     [Theory]
     [InlineData(false)]
@@ -22,12 +22,12 @@ public sealed class RolloutRefusalTests
         await using DEngineClient client = cluster.ClientAt(first);
         IServiceClient Named(string name) => isRemote ? client.Service(name) : updated.Service(name);
 
-        await RefusedAsync(Named("till").SendAsync(new Refund(1)), ErrorCodes.InvalidRequest, "dengine machine raise till");
-        await RefusedAsync(Named("extra").SendAsync(new OldBuy(1)), ErrorCodes.InvalidRequest, "does not have the state machine \"extra\"");
-        await RefusedAsync(Named("till").SendAsync(new Steal()), ErrorCodes.NotFound, "no such message");
-        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(async () => await Named("till").SendAsync(new NewBuy(1, "gift")));
-        Assert.Contains("dengine machine raise till", refusal.Message, StringComparison.Ordinal);
-        Assert.True(refusal.IsConfidential);
+        await AssertRejectedAsync(Named("till").SendAsync(new Refund(1)), ErrorCodes.InvalidRequest, "dengine machine raise till");
+        await AssertRejectedAsync(Named("extra").SendAsync(new OldBuy(1)), ErrorCodes.InvalidRequest, "does not have the state machine \"extra\"");
+        await AssertRejectedAsync(Named("till").SendAsync(new Steal()), ErrorCodes.NotFound, "no such message");
+        var rejection = await Assert.ThrowsAsync<InvalidRequestException>(async () => await Named("till").SendAsync(new NewBuy(1, "gift")));
+        Assert.Contains("dengine machine raise till", rejection.Message, StringComparison.Ordinal);
+        Assert.True(rejection.IsConfidential);
 
         await UpdateAsync(second);
         await leader.TransferLeadershipAsync((uint)first);

@@ -35,8 +35,8 @@ public sealed partial class ServiceCallTests
         Assert.Equal(new Receipt(1), await shop.SendAsync(new Buy("tea")));
         Assert.Equal(new Receipt(2), await shop.SendAsync(new Buy("tea"), "order 7"));
         Assert.Equal(new Receipt(2), await cluster.Any.Service("shop").SendAsync(new Buy("tea"), "order 7"));
-        await RefusedAsync(shop.SendAsync(new Buy("jam"), "order 7"), ErrorCodes.InvalidRequest, "first command was applied");
-        await RefusedAsync(shop.SendAsync(new Buy("jam"), ""), ErrorCodes.InvalidRequest, "idempotency key");
+        await AssertRejectedAsync(shop.SendAsync(new Buy("jam"), "order 7"), ErrorCodes.InvalidRequest, "first command was applied");
+        await AssertRejectedAsync(shop.SendAsync(new Buy("jam"), ""), ErrorCodes.InvalidRequest, "idempotency key");
 
         var thrown = await Assert.ThrowsAsync<ApplyFailedException>(async () => await shop.SendAsync(new Buy("wrong")));
         Assert.Equal(("InvalidOperationException", "sold out: for good"), (thrown.ExceptionType, thrown.ExceptionMessage));
@@ -44,13 +44,13 @@ public sealed partial class ServiceCallTests
         Assert.Equal(("InvalidOperationException", "no such shelf"), (thrown.ExceptionType, thrown.ExceptionMessage));
 
         string noBank = isRemote ? "does not expose a service named \"bank\"" : "has no service \"bank\"";
-        await RefusedAsync(Named("bank").SendAsync(new Buy("tea")), ErrorCodes.NotFound, noBank);
-        await RefusedAsync(Named("bank").QueryAsync(new CountOf("tea")), ErrorCodes.NotFound, noBank);
-        await RefusedAsync(shop.SendAsync(new Steal()), ErrorCodes.NotFound, "no such message: \"Steal\"");
-        await RefusedAsync(shop.SendAsync(new OtherBuy(7)), ErrorCodes.InvalidRequest, "not a valid Buy");
-        await RefusedAsync(shop.SendAsync(new Buy(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
-        await RefusedAsync(shop.QueryAsync(new CountOf(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
-        await RefusedAsync(shop.QueryAsync(new Catalogue(ServiceRead.ResultBytesMax)), ErrorCodes.TooLarge, "in pages");
+        await AssertRejectedAsync(Named("bank").SendAsync(new Buy("tea")), ErrorCodes.NotFound, noBank);
+        await AssertRejectedAsync(Named("bank").QueryAsync(new CountOf("tea")), ErrorCodes.NotFound, noBank);
+        await AssertRejectedAsync(shop.SendAsync(new Steal()), ErrorCodes.NotFound, "no such message: \"Steal\"");
+        await AssertRejectedAsync(shop.SendAsync(new OtherBuy(7)), ErrorCodes.InvalidRequest, "not a valid Buy");
+        await AssertRejectedAsync(shop.SendAsync(new Buy(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
+        await AssertRejectedAsync(shop.QueryAsync(new CountOf(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
+        await AssertRejectedAsync(shop.QueryAsync(new Catalogue(ServiceRead.ResultBytesMax)), ErrorCodes.TooLarge, "in pages");
         Assert.Equal(1 << 20, (await shop.QueryAsync(new Catalogue(1 << 20))).Length);
         Assert.Equal(2, await shop.QueryAsync(new CountOf("tea")));
     }
@@ -61,8 +61,8 @@ public sealed partial class ServiceCallTests
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);
         await client.Service("shop").SendAsync(new Buy("tea"));
-        await RefusedAsync(client.Service("shop").SendAsync(new Restock()), ErrorCodes.NotFound, "It exposes: [Buy, CountOf, Catalogue]");
-        await RefusedAsync(client.Service("shop").QueryAsync(new Takings()), ErrorCodes.NotFound, "It exposes: [Buy, CountOf, Catalogue]");
+        await AssertRejectedAsync(client.Service("shop").SendAsync(new Restock()), ErrorCodes.NotFound, "It exposes: [Buy, CountOf, Catalogue]");
+        await AssertRejectedAsync(client.Service("shop").QueryAsync(new Takings()), ErrorCodes.NotFound, "It exposes: [Buy, CountOf, Catalogue]");
         Assert.Equal(1, await cluster.Any.Service("shop").QueryAsync(new Takings()));
         Assert.Equal(1, await cluster.Any.Service("shop").SendAsync(new Restock()));
     }
@@ -92,8 +92,8 @@ public sealed partial class ServiceCallTests
     {
         await using EngineCluster cluster = await StartAsync(1, level: FeatureLevel.Third);
         await using DEngineClient client = cluster.ClientAt(1);
-        await RefusedAsync(client.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
-        await RefusedAsync(cluster.Any.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
+        await AssertRejectedAsync(client.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
+        await AssertRejectedAsync(cluster.Any.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
     }
 
     [Fact]
@@ -102,12 +102,12 @@ public sealed partial class ServiceCallTests
         await using EngineCluster cluster = await StartAsync(1);
         await using DEngineClient client = cluster.ClientAt(1);
         Task waiting = client.Service("shop").TakeAsync(1);
-        await RefusedAsync(client.Service("shop").SendAsync(new Buy("poison")), ErrorCodes.UnknownOutcome, "unless it is skipped");
+        await AssertRejectedAsync(client.Service("shop").SendAsync(new Buy("poison")), ErrorCodes.UnknownOutcome, "unless it is skipped");
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => waiting);
         foreach (IServiceClient shop in (IServiceClient[])[client.Service("shop"), cluster.Any.Service("shop")])
         {
-            await RefusedAsync(shop.SendAsync(new Buy("tea")), ErrorCodes.Halted, "OutOfMemoryException");
-            await RefusedAsync(shop.QueryAsync(new CountOf("tea")), ErrorCodes.Halted, "OutOfMemoryException");
+            await AssertRejectedAsync(shop.SendAsync(new Buy("tea")), ErrorCodes.Halted, "OutOfMemoryException");
+            await AssertRejectedAsync(shop.QueryAsync(new CountOf("tea")), ErrorCodes.Halted, "OutOfMemoryException");
         }
     }
 
@@ -135,8 +135,8 @@ public sealed partial class ServiceCallTests
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
-        await RefusedAsync(client.Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
-        await RefusedAsync(cluster[1].Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
+        await AssertRejectedAsync(client.Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
+        await AssertRejectedAsync(cluster[1].Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed partial class ServiceCallTests
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
-        await RefusedAsync(client.Service("shop").SendAsync(new Restock()), ErrorCodes.NotFound, "no such message");
+        await AssertRejectedAsync(client.Service("shop").SendAsync(new Restock()), ErrorCodes.NotFound, "no such message");
     }
 
     [Fact]
@@ -155,8 +155,8 @@ public sealed partial class ServiceCallTests
     {
         await using EngineCluster cluster = await StartAsync(1, options => options.Limits.MaxValueBytes = 4096);
         await using DEngineClient client = cluster.ClientAt(1);
-        await RefusedAsync(client.PutAsync("key", new byte[5000]), ErrorCodes.InvalidRequest, "at most 4096 are allowed (raft.limits.max_value_bytes)");
-        await RefusedAsync(client.CommitAsync(Txn.Do(Txn.Put("key", new byte[5000]))), ErrorCodes.InvalidRequest, "at most 4096 are allowed");
+        await AssertRejectedAsync(client.PutAsync("key", new byte[5000]), ErrorCodes.InvalidRequest, "at most 4096 are allowed (raft.limits.max_value_bytes)");
+        await AssertRejectedAsync(client.CommitAsync(Txn.Do(Txn.Put("key", new byte[5000]))), ErrorCodes.InvalidRequest, "at most 4096 are allowed");
     }
 
     [Fact]
@@ -165,11 +165,11 @@ public sealed partial class ServiceCallTests
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
-        for (int refusals = 0, sent = 0; refusals < 20 && sent < 2000; sent++)
+        for (int rejections = 0, sent = 0; rejections < 20 && sent < 2000; sent++)
         {
-            if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } refusal) continue;
-            Assert.Contains("limit of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
-            refusals++;
+            if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } rejection) continue;
+            Assert.Contains("limit of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(rejection).Message, StringComparison.Ordinal);
+            rejections++;
         }
     }
 
@@ -180,8 +180,8 @@ public sealed partial class ServiceCallTests
         await cluster.Any.Service("shop").SendAsync(new Buy("tea"));
         EmbeddedEngine witness = cluster.Engines[2]!;
         await EngineCluster.UntilAsync(() => witness.Metrics.IsWitness);
-        await RefusedAsync(witness.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.NotReady, "witness");
-        await RefusedAsync(witness.Service("shop").QueryAsync(new CountOf("tea"), Protocol.Messages.ReadConsistency.Eventual), ErrorCodes.NotReady, "witness");
+        await AssertRejectedAsync(witness.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.NotReady, "witness");
+        await AssertRejectedAsync(witness.Service("shop").QueryAsync(new CountOf("tea"), Protocol.Messages.ReadConsistency.Eventual), ErrorCodes.NotReady, "witness");
         await Assert.ThrowsAsync<NotReadyException>(() => witness.Service("shop").TakeAsync(1));
 
         await using DEngineClient client = cluster.ClientAt(3);
@@ -196,7 +196,7 @@ public sealed partial class ServiceCallTests
         IServiceClient fenced = EmbeddedServiceChannel.ClientOf(leader.Parts.Gateway, "shop", json: null, fence: leader.Leader!.Term);
         await fenced.SendAsync(new Buy("tea"));
         await leader.TransferLeadershipAsync();
-        await RefusedAsync(fenced.SendAsync(new Buy("tea")), ErrorCodes.NoLeader, "leader service");
+        await AssertRejectedAsync(fenced.SendAsync(new Buy("tea")), ErrorCodes.NoLeader, "leader service");
         Assert.Equal(1, await fenced.QueryAsync(new CountOf("tea")));
     }
 
@@ -208,11 +208,11 @@ public sealed partial class ServiceCallTests
         await using DEngineClient app = cluster.Connect("app"), stranger = cluster.Connect(user: null);
         foreach (string name in (string[])["shop", "bank"])
         {
-            await RefusedAsync(stranger.Service(name).SendAsync(new Buy("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
-            await RefusedAsync(stranger.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
-            await RefusedAsync(app.Service(name).SendAsync(new Buy("tea")), ErrorCodes.PermissionDenied, "the command \"Buy\"");
-            await RefusedAsync(app.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.PermissionDenied, "the query \"CountOf\"");
-            await RefusedAsync(app.Service(name).GetNewestPositionAsync(), ErrorCodes.PermissionDenied, "events");
+            await AssertRejectedAsync(stranger.Service(name).SendAsync(new Buy("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
+            await AssertRejectedAsync(stranger.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
+            await AssertRejectedAsync(app.Service(name).SendAsync(new Buy("tea")), ErrorCodes.PermissionDenied, "the command \"Buy\"");
+            await AssertRejectedAsync(app.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.PermissionDenied, "the query \"CountOf\"");
+            await AssertRejectedAsync(app.Service(name).GetNewestPositionAsync(), ErrorCodes.PermissionDenied, "events");
         }
 
         StoreAuth auth = cluster.Any.Client.Auth;

@@ -23,10 +23,10 @@ internal static class Shops
         service.ReadEventsAsync(after).Take(count).ToListAsync().AsTask().WaitAsync(EngineCluster.Patience);
 
     /// <summary>Asserts that a request fails with a code, and with a message that names its cause.</summary>
-    public static async Task RefusedAsync<T>(ValueTask<T> request, string code, string cause)
+    public static async Task AssertRejectedAsync<T>(ValueTask<T> request, string code, string cause)
     {
-        DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(request.AsTask);
-        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(code, refusal.Code);
+        DEngineException rejection = await Assert.ThrowsAnyAsync<DEngineException>(request.AsTask);
+        Assert.Contains(cause, rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(code, rejection.Code);
     }
 }

@@ -53,9 +53,9 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         {
             foreach (string[] wrong in (string[][])[[], [option, PathOf("other.key")]])
             {
-                Session refused = await RunAsync([.. command, .. wrong]);
-                Assert.NotEqual(0, refused.ExitCode);
-                Assert.Contains($"is encrypted with the key {key.Id}", command[1] == "verify" ? refused.Out : refused.Error, StringComparison.Ordinal);
+                Session rejected = await RunAsync([.. command, .. wrong]);
+                Assert.NotEqual(0, rejected.ExitCode);
+                Assert.Contains($"is encrypted with the key {key.Id}", command[1] == "verify" ? rejected.Out : rejected.Error, StringComparison.Ordinal);
             }
 
             Session pasted = await RunAsync([.. command, option, key.ToLine()]);
@@ -127,8 +127,8 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         await File.WriteAllLinesAsync(PathOf("old.key"), [KeyFile.Read(Keys).Keys[0].ToLine()]);
         using BackupArchive archive = new(Archive) { EncryptionKeyPath = PathOf("old.key") };
-        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => archive.SaveAsync(Stream.Null));
-        Assert.Contains(KeyFile.Read(Keys).Newest.Id, refusal.Message, StringComparison.Ordinal);
+        IOException rejection = await Assert.ThrowsAnyAsync<IOException>(() => archive.SaveAsync(Stream.Null));
+        Assert.Contains(KeyFile.Read(Keys).Newest.Id, rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

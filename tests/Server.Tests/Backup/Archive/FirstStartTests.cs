@@ -64,7 +64,7 @@ public sealed class FirstStartTests : IDisposable
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
         using RealCluster rebuilt = new(Settings, nodes: 1);
-        await AssertRefusedAsync(rebuilt, AsInChart, $"archive.leaveBehind to \"{lineage}\"");
+        await AssertRejectedAsync(rebuilt, AsInChart, $"archive.leaveBehind to \"{lineage}\"");
 
         await RestoreAsync(rebuilt, "--if-new");
         rebuilt.Start(1, AsInChart);
@@ -81,14 +81,14 @@ public sealed class FirstStartTests : IDisposable
         using (RealCluster earlier = new(Settings, nodes: 1))
         {
             await RestoreAsync(earlier, "--revision", $"{revision - 1}");
-            await AssertRefusedAsync(earlier, AsInChart, $"with revision {revision - 1}");
+            await AssertRejectedAsync(earlier, AsInChart, $"with revision {revision - 1}");
             earlier.Start(1, excused);
             await earlier.PutAsync("order", "cancelled");
             await UntilArchivedAsync(span => span.History != lineage);
         }
 
         using RealCluster rebuilt = new(Settings, nodes: 1);
-        await AssertRefusedAsync(rebuilt, excused, "it would begin empty");
+        await AssertRejectedAsync(rebuilt, excused, "it would begin empty");
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class FirstStartTests : IDisposable
     {
         if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(Settings, nodes: 1);
-        await AssertRefusedAsync(cluster, AsInChart, "until it can list its archive");
+        await AssertRejectedAsync(cluster, AsInChart, "until it can list its archive");
         Directory.CreateDirectory(Archive);
         cluster.Start(1, AsInChart);
         await cluster.PutAsync("order", "new");
@@ -118,7 +118,7 @@ public sealed class FirstStartTests : IDisposable
         await cluster.PutAsync("order", "paid");
     }
 
-    private static async Task AssertRefusedAsync(RealCluster cluster, string[] around, string reason)
+    private static async Task AssertRejectedAsync(RealCluster cluster, string[] around, string reason)
     {
         cluster.Start(1, around);
         Assert.Equal(2, await cluster[1].WaitForExitAsync());

@@ -34,7 +34,7 @@ internal sealed class GatewayClient(string address) : IDisposable
     }
 
     /// <summary>The text of a call's error.</summary>
-    public async Task<string> RefusalAsync(string path, string json) => (await PostAsync($"/v3/{path}", json)).Field("error").GetString()!;
+    public async Task<string> RejectionAsync(string path, string json) => (await PostAsync($"/v3/{path}", json)).Field("error").GetString()!;
 
     /// <summary>Sends a request, and completes when the response headers arrive.</summary>
     public async Task<HttpResponseMessage> OpenAsync(string path, string json)

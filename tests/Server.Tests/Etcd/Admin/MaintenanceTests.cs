@@ -19,7 +19,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
     [InlineData("maintenance/transfer-leadership", "{'targetID':9}", "etcdserver: bad leader transferee")]
     [InlineData("maintenance/hashkv", "{'revision':99999}", "etcdserver: mvcc: required revision is a future revision")]
     public async Task A_rejection_has_etcds_message_where_there_is_one(string path, string json, string text) =>
-        Assert.StartsWith(text, await node.Gateway.RefusalAsync(path, json.Replace("SELF", node.Address, StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.StartsWith(text, await node.Gateway.RejectionAsync(path, json.Replace("SELF", node.Address, StringComparison.Ordinal)), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_hash_changes_with_the_keys_and_stays_for_its_revision()
@@ -61,7 +61,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
         string address = $"127.0.0.1:{FreePorts.Take(1)[0]}", add = $"{{'peerURLs':['http://{address}'],'isLearner':true}}";
         using GatewayClient first = new(cluster.Endpoints[0]), second = new(address);
         long revision = await cluster[1].Client.PutAsync("key", "value");
-        Assert.Contains("a node must be running before it is added", await first.RefusalAsync("cluster/member/add", add), StringComparison.Ordinal);
+        Assert.Contains("a node must be running before it is added", await first.RejectionAsync("cluster/member/add", add), StringComparison.Ordinal);
 
         ClusterMember learner = new() { Id = 26, Address = address, Role = MemberRole.Learner, Status = MemberStatus.Active };
         DEngineOptions options = new()
@@ -76,7 +76,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
             (await first.CallAsync("cluster/member/add", add)).GetProperty("member").GetRawText().Replace('"', '\''));
         await RealCluster.UntilAsync(async () => (await first.PostAsync("/v3/cluster/member/promote", "{'ID':26}")).Code == 200);
 
-        Assert.Equal("etcdserver: not leader", await second.RefusalAsync("maintenance/transfer-leadership", "{'targetID':26}"));
+        Assert.Equal("etcdserver: not leader", await second.RejectionAsync("maintenance/transfer-leadership", "{'targetID':26}"));
         _ = await first.CallAsync("maintenance/transfer-leadership", "{'targetID':26}");
         Assert.Equal("26", (await second.CallAsync("maintenance/status")).GetProperty("leader").GetString());
         Assert.Equal(await HashAsync(first, revision), await HashAsync(second, revision));

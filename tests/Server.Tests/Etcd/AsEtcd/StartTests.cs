@@ -70,7 +70,7 @@ public sealed class StartTests : IDisposable
 
         async Task KeepsItsSocketUntilItStopsAsync(RealNode node)
         {
-            await RefusedAsync(_etcd.StartAsKubernetesDoes(), "etcd.sock: the address is already in use");
+            await AssertRejectedAsync(_etcd.StartAsKubernetesDoes(), "etcd.sock: the address is already in use");
             Assert.True(await AcceptsAsync(path));
             Assert.Equal(0, await node.TerminateAsync());
             Assert.False(Path.Exists(path));
@@ -104,10 +104,10 @@ public sealed class StartTests : IDisposable
         (await HealthyAsync(node, _addresses[1])).Dispose();
 
         using HttpClient stranger = files.Connect($"https://{_addresses[0]}");
-        using HttpResponseMessage refused = await stranger.GetAsync(new Uri("/get?key=key", UriKind.Relative));
+        using HttpResponseMessage rejected = await stranger.GetAsync(new Uri("/get?key=key", UriKind.Relative));
         using GatewayClient clear = new(_addresses[0]);
 
-        Assert.Equal((HttpStatusCode.Unauthorized, 400), (refused.StatusCode, (await clear.PostAsync("/v3/kv/range", Key)).Code));
+        Assert.Equal((HttpStatusCode.Unauthorized, 400), (rejected.StatusCode, (await clear.PostAsync("/v3/kv/range", Key)).Code));
         Assert.Equal(0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
     }
 
@@ -168,7 +168,7 @@ public sealed class StartTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_etcd.Data, "member", "snap")).FullName, "db"), "keys");
         string[] before = Listing();
 
-        await RefusedAsync(_etcd.StartAsKubernetesDoes(), "contains data written by etcd", "dengine import --from-etcd");
+        await AssertRejectedAsync(_etcd.StartAsKubernetesDoes(), "contains data written by etcd", "dengine import --from-etcd");
 
         Assert.Equal(before, Listing());
 
@@ -180,7 +180,7 @@ public sealed class StartTests : IDisposable
     [InlineData("2/identity", "contains the data of a cluster node")]
     [InlineData("identity", "the parent directory of")]
     [InlineData("snap/db wal/0.wal", "contains data written by etcd")]
-    public async Task Data_that_the_server_would_not_serve_is_not_mistaken_for_an_empty_directory(string files, string refusal)
+    public async Task Data_that_the_server_would_not_serve_is_not_mistaken_for_an_empty_directory(string files, string rejection)
     {
         foreach (string file in files.Split(' ').Select(name => Path.Combine(_etcd.Data, name)))
         {
@@ -188,21 +188,21 @@ public sealed class StartTests : IDisposable
             await File.WriteAllTextAsync(file, "data");
         }
 
-        await RefusedAsync(_etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}"]), refusal);
+        await AssertRejectedAsync(_etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}"]), rejection);
         Assert.False(Path.Exists(Path.Combine(_etcd.Data, "1")));
     }
 
     [Fact]
     public async Task All_rejected_flags_are_reported_together_and_no_directory_is_created()
     {
-        await RefusedAsync(
+        await AssertRejectedAsync(
             _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),
             "--wal-dir is not supported", "'--cert-fil' is not a known etcd flag", "ETCD_AUTO_TLS is not supported");
 
         Assert.False(Path.Exists(_etcd.Data));
     }
 
-    private static async Task RefusedAsync(RealNode started, params string[] texts)
+    private static async Task AssertRejectedAsync(RealNode started, params string[] texts)
     {
         using (started)
         {

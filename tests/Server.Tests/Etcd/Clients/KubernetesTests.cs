@@ -18,7 +18,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
     private const int Kills = 5, Writers = 8, Informers = 6, Pods = 30, WritesBetweenKills = 300;
 
     private readonly ConcurrentQueue<(long Revision, ByteString Key, ByteString Value)> _acknowledged = [];
-    private readonly ConcurrentQueue<ByteString> _refused = [];
+    private readonly ConcurrentQueue<ByteString> _rejected = [];
     private readonly ConcurrentQueue<(long Revision, List<Pod> Pods)> _lists = [];
     private int _compactions;
 
@@ -128,7 +128,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         };
         Etcdserverpb.TxnResponse response = await client.TxnAsync(write, deadline: Deadline);
         if (response.Succeeded) _acknowledged.Enqueue((response.Header.Revision, get.Key, value));
-        else if (!deletes) _refused.Enqueue(value);
+        else if (!deletes) _rejected.Enqueue(value);
     }
 
     /// <summary>
@@ -156,7 +156,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         Assert.Empty(_acknowledged.Except(history.Select(change => (change.Kv.ModRevision, change.Kv.Key, change.Kv.Value))));
         ByteString[] values = [.. history.Where(change => change.Type == Change.Types.EventType.Put).Select(change => change.Kv.Value)];
         Assert.Distinct(values);
-        Assert.Empty(values.Intersect(_refused));
+        Assert.Empty(values.Intersect(_rejected));
 
         // Each event follows from the one before it, and each list is the state at its revision.
         SortedDictionary<string, Pod> pods = new(StringComparer.Ordinal);

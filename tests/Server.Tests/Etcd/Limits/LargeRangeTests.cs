@@ -16,11 +16,11 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
             await Task.WhenAll(some.Chunk(128).Select(async keys => await node.Engine.Client.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"many/{key}", ""))))));
         RangeRequest all = Prefix("many/");
 
-        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => node.Keys.DeleteRangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }).ResponseAsync);
+        RpcException rejection = await Assert.ThrowsAsync<RpcException>(() => node.Keys.DeleteRangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }).ResponseAsync);
 
-        Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
+        Assert.Equal(StatusCode.InvalidArgument, rejection.StatusCode);
         Assert.Matches(
-            "^dengine: The request affects too many keys.* delete at most 200000 keys.* Nothing was done.* delete in batches", refusal.Status.Detail);
+            "^dengine: The request affects too many keys.* delete at most 200000 keys.* Nothing was done.* delete in batches", rejection.Status.Detail);
     }
 
     [Fact]

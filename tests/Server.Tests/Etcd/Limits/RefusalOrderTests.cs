@@ -7,7 +7,7 @@ using static DEngine.Server.Tests.Etcd.Limits.RequestCostTests;
 namespace DEngine.Server.Tests.Etcd.Limits;
 
 /// <summary>A node checks authentication, then applies its limits, and only then parses.</summary>
-public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredNode>
+public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private const string NoLogin = "etcdserver: user name is empty";
 
@@ -21,8 +21,8 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
         {
             const string Malformed = "dengine: the request is not a well-formed protobuf message";
             bool isOpen = need == Need.Nothing || method == "/etcdserverpb.Watch/Watch";
-            Assert.Equal((method, isOpen ? Malformed : NoLogin), (method, (await RefusalAsync(method, [0xFF], token: null)).Detail));
-            Assert.Equal((method, Malformed), (method, (await RefusalAsync(method, [0xFF], token)).Detail));
+            Assert.Equal((method, isOpen ? Malformed : NoLogin), (method, (await RejectionAsync(method, [0xFF], token: null)).Detail));
+            Assert.Equal((method, Malformed), (method, (await RejectionAsync(method, [0xFF], token)).Detail));
         }
     }
 
@@ -38,8 +38,8 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     public async Task An_authenticated_user_gets_an_error_that_names_the_exceeded_limit()
     {
         string token = await node.TokenOfAsync("root");
-        Assert.Equal("etcdserver: too many operations in txn request", (await RefusalAsync("/etcdserverpb.KV/Txn", Times(900_000, Field(1)), token)).Detail);
-        Assert.Contains("nested at most 16 levels deep", (await RefusalAsync("/etcdserverpb.KV/Txn", Nested(5000), token)).Detail, StringComparison.Ordinal);
+        Assert.Equal("etcdserver: too many operations in txn request", (await RejectionAsync("/etcdserverpb.KV/Txn", Times(900_000, Field(1)), token)).Detail);
+        Assert.Contains("nested at most 16 levels deep", (await RejectionAsync("/etcdserverpb.KV/Txn", Nested(5000), token)).Detail, StringComparison.Ordinal);
         Assert.Contains("nested at most 16 levels deep", (await node.SendAsync("/v3/kv/txn", NestedJson(5000), token)).Line, StringComparison.Ordinal);
         (int status, string line) = await node.SendAsync("/promote", $"{{'node_ids':[{string.Join(',', Enumerable.Range(1, 100_000))}]}}", token);
         Assert.Equal(((int)HttpStatusCode.BadRequest, true), (status, line.Contains("more than 1024 node IDs", StringComparison.Ordinal)));
@@ -48,8 +48,8 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     [Fact]
     public async Task A_compressed_request_has_the_limit_of_any_other()
     {
-        Status refusal = await RefusalAsync("/etcdserverpb.Auth/Authenticate", Field(2, new byte[32 << 20]), token: null, encoding: "gzip");
-        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+        Status rejection = await RejectionAsync("/etcdserverpb.Auth/Authenticate", Field(2, new byte[32 << 20]), token: null, encoding: "gzip");
+        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     }
 
     /// <summary>On the wire every call is a stream in both directions.</summary>
-    private async Task<Status> RefusalAsync(string path, byte[] request, string? token, string? encoding = null)
+    private async Task<Status> RejectionAsync(string path, byte[] request, string? token, string? encoding = null)
     {
         Metadata headers = [];
         if (token is not null) headers.Add("token", token);

@@ -39,35 +39,35 @@ public sealed class RequestCostTests
     [Fact]
     public void Lists_are_counted_while_gRPC_is_read()
     {
-        RefusedCheaply<TxnRequest>(Times(Many, Field(1)), TooManyOperations);
-        RefusedCheaply<TxnRequest>(Times(100, Field(3, Field(4, Times(5000, Field(2))))), TooManyOperations);
-        RefusedCheaply<MemberAddRequest>(Times(Many, Field(1, 65)), "too many items");
-        RefusedCheaply<WatchRequest>(Field(1, Field(5, new byte[Many])), "too many items");
+        AssertRejectedCheaply<TxnRequest>(Times(Many, Field(1)), TooManyOperations);
+        AssertRejectedCheaply<TxnRequest>(Times(100, Field(3, Field(4, Times(5000, Field(2))))), TooManyOperations);
+        AssertRejectedCheaply<MemberAddRequest>(Times(Many, Field(1, 65)), "too many items");
+        AssertRejectedCheaply<WatchRequest>(Field(1, Field(5, new byte[Many])), "too many items");
     }
 
     [Fact]
     public void Unknown_and_duplicate_fields_count_against_the_limit()
     {
-        RefusedCheaply<AuthenticateRequest>(Times(Many, Field(15, 1)), "too many unknown or duplicate fields");
-        RefusedCheaply<WatchRequest>(Field(1, Times(Many, Field(15, 1))), "too many unknown or duplicate fields");
-        RefusedCheaply<TxnRequest>(Field(2, Times(Many, Field(2))), "too many unknown or duplicate fields");
-        RefusedCheaply<TxnRequest>(Times(500, Field(2, Times(30, Field(2, Times(30, Field(1, 1)))))), "too many unknown or duplicate fields");
-        RefusedCheaply<PutRequest>(Times(Many, 0x7B, 0x7C), "not a well-formed");
+        AssertRejectedCheaply<AuthenticateRequest>(Times(Many, Field(15, 1)), "too many unknown or duplicate fields");
+        AssertRejectedCheaply<WatchRequest>(Field(1, Times(Many, Field(15, 1))), "too many unknown or duplicate fields");
+        AssertRejectedCheaply<TxnRequest>(Field(2, Times(Many, Field(2))), "too many unknown or duplicate fields");
+        AssertRejectedCheaply<TxnRequest>(Times(500, Field(2, Times(30, Field(2, Times(30, Field(1, 1)))))), "too many unknown or duplicate fields");
+        AssertRejectedCheaply<PutRequest>(Times(Many, 0x7B, 0x7C), "not a well-formed");
     }
 
     [Fact]
     public void Lists_are_counted_while_JSON_is_read()
     {
-        RefusedCheaply<TxnRequest>($$"""{"compare":[{{Repeat(Many, "{},")}}{}]}""", TooManyOperations);
-        RefusedCheaply<MemberAddRequest>($$"""{"peerURLs":[{{Repeat(Many, "\"a\",")}}"a"]}""", "too many items");
-        RefusedCheaply<AuthenticateRequest>($$"""{"unknown":[{{Repeat(Many, "1,")}}1]}""", "too many items");
+        AssertRejectedCheaply<TxnRequest>($$"""{"compare":[{{Repeat(Many, "{},")}}{}]}""", TooManyOperations);
+        AssertRejectedCheaply<MemberAddRequest>($$"""{"peerURLs":[{{Repeat(Many, "\"a\",")}}"a"]}""", "too many items");
+        AssertRejectedCheaply<AuthenticateRequest>($$"""{"unknown":[{{Repeat(Many, "1,")}}1]}""", "too many items");
     }
 
     [Fact]
     public void Nesting_is_counted_while_a_request_is_read()
     {
-        RefusedCheaply<TxnRequest>(Nested(5000), "nested too deeply");
-        RefusedCheaply<TxnRequest>(NestedJson(5000), "nested too deeply");
+        AssertRejectedCheaply<TxnRequest>(Nested(5000), "nested too deeply");
+        AssertRejectedCheaply<TxnRequest>(NestedJson(5000), "nested too deeply");
     }
 
     [Fact]
@@ -115,21 +115,21 @@ public sealed class RequestCostTests
         return message;
     }
 
-    private static void RefusedCheaply<T>(byte[] bytes, string reason) => RefusedCheaply(() => ProtoReader.Read<T>(new(bytes)), reason);
+    private static void AssertRejectedCheaply<T>(byte[] bytes, string reason) => AssertRejectedCheaply(() => ProtoReader.Read<T>(new(bytes)), reason);
 
-    private static void RefusedCheaply<T>(string json, string reason)
+    private static void AssertRejectedCheaply<T>(string json, string reason)
         where T : IMessage, new()
     {
         byte[] bytes = Encoding.UTF8.GetBytes(json);
-        RefusedCheaply(() => ReadJson<T>(bytes), reason);
+        AssertRejectedCheaply(() => ReadJson<T>(bytes), reason);
     }
 
     /// <summary>The first read builds the descriptors, so only the second is measured. It allocates only its exception and stack trace.</summary>
-    private static void RefusedCheaply(Action read, string reason)
+    private static void AssertRejectedCheaply(Action read, string reason)
     {
-        RpcException refusal = Assert.Throws<RpcException>(read);
-        Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
-        Assert.Contains(reason, refusal.Status.Detail, StringComparison.Ordinal);
+        RpcException rejection = Assert.Throws<RpcException>(read);
+        Assert.Equal(StatusCode.InvalidArgument, rejection.StatusCode);
+        Assert.Contains(reason, rejection.Status.Detail, StringComparison.Ordinal);
         Assert.InRange(Allocated(() => Assert.Throws<RpcException>(read)), 0, 32 << 10);
     }
 

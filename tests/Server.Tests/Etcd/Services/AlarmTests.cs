@@ -26,10 +26,10 @@ public sealed class AlarmTests : IAsyncLifetime
             {
                 await _node.Keys.PutAsync(new() { Key = GrpcNode.Utf8($"k{key}".PadRight(4000)), Value = ByteString.Empty });
             }
-            catch (RpcException refusal) when (refusal.StatusCode == StatusCode.ResourceExhausted)
+            catch (RpcException rejection) when (rejection.StatusCode == StatusCode.ResourceExhausted)
             {
-                if (!refusal.Status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal)) continue;
-                Assert.StartsWith(Cause, Encoding.UTF8.GetString(refusal.Trailers.GetValueBytes("dengine-detail-bin")!), StringComparison.Ordinal);
+                if (!rejection.Status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal)) continue;
+                Assert.StartsWith(Cause, Encoding.UTF8.GetString(rejection.Trailers.GetValueBytes("dengine-detail-bin")!), StringComparison.Ordinal);
                 break;
             }
         }

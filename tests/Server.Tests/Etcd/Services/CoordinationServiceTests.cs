@@ -61,7 +61,7 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
     {
         Election.ElectionClient elections = new(node.Channel);
         LeaderRequest name = new() { Name = Utf8("vote") };
-        await RefusedAsync(StatusCode.Unknown, "election: no leader", () => elections.LeaderAsync(name).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.Unknown, "election: no leader", () => elections.LeaderAsync(name).ResponseAsync);
         using AsyncServerStreamingCall<LeaderResponse> observer = elections.Observe(name, deadline: Deadline);
 
         LeaderKey first = (await elections.CampaignAsync(new CampaignRequest { Name = name.Name, Lease = await node.GrantAsync(), Value = Utf8("a") })).Leader;
@@ -71,7 +71,7 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
         Assert.Equal(Utf8("b"), (await NextAsync(observer.ResponseStream)).Kv.Value);
         await elections.ResignAsync(new ResignRequest { Leader = first });
         Assert.Equal((await second).Leader.Key, (await NextAsync(observer.ResponseStream)).Kv.Key);
-        await RefusedAsync(StatusCode.Unknown, "election: not leader", () => elections.ProclaimAsync(new ProclaimRequest { Leader = first }).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.Unknown, "election: not leader", () => elections.ProclaimAsync(new ProclaimRequest { Leader = first }).ResponseAsync);
     }
 
     private Task UntilQueuedAsync(string name, long keys) => RealCluster.UntilAsync(async () => (await node.Keys.RangeAsync(Prefix(name + "/"))).Count == keys);

@@ -65,7 +65,7 @@ public sealed class FollowerTests
         await using LaggingFollower follower = await LaggingFollower.StartAsync(Brief);
         await follower.FallBehindAsync();
 
-        await RefusedAsync(StatusCode.Unavailable, "etcdserver: request timed out", () => follower.PutAsync("late"));
+        await AssertRejectedAsync(StatusCode.Unavailable, "etcdserver: request timed out", () => follower.PutAsync("late"));
 
         await RealCluster.UntilAsync(async () => await follower.Leader.Client.GetAsync("late") is not null);
         Assert.Single((await follower.Keys.RangeAsync(new RangeRequest { Key = Utf8("first"), Serializable = true })).Kvs);
@@ -90,8 +90,8 @@ public sealed class FollowerTests
         foreach (long ahead in (long[])[1, 1000])
         {
             range.Revision = written + ahead;
-            await RefusedAsync(StatusCode.OutOfRange, Future, () => follower.Keys.RangeAsync(range).ResponseAsync);
-            await RefusedAsync(StatusCode.OutOfRange, Future, () => follower.Keys.TxnAsync(transaction).ResponseAsync);
+            await AssertRejectedAsync(StatusCode.OutOfRange, Future, () => follower.Keys.RangeAsync(range).ResponseAsync);
+            await AssertRejectedAsync(StatusCode.OutOfRange, Future, () => follower.Keys.TxnAsync(transaction).ResponseAsync);
         }
 
         using WatchCall stream = await WatchFromNowAsync(follower.Channel, "own");

@@ -27,7 +27,7 @@ public sealed class GrpcNode : IAsyncLifetime
 
     internal static RangeRequest Prefix(string prefix) => new() { Key = Utf8(prefix), RangeEnd = ByteString.CopyFrom(KeyRange.Prefix(prefix).End.Span) };
 
-    internal static async Task RefusedAsync(StatusCode code, string text, Func<Task> call)
+    internal static async Task AssertRejectedAsync(StatusCode code, string text, Func<Task> call)
     {
         RpcException error = await Assert.ThrowsAsync<RpcException>(call);
         Assert.Equal((code, text), (error.StatusCode, error.Status.Detail));

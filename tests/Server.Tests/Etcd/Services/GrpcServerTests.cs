@@ -70,7 +70,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
             await auth.AddUserAsync("root", password: null);
             await auth.GrantRoleAsync("root", "root");
             await auth.EnableAsync();
-            await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
+            await AssertRejectedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
         }
         finally
         {
@@ -79,7 +79,7 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Authenticate_reports_that_authentication_is_not_enabled() => await RefusedAsync(
+    public async Task Authenticate_reports_that_authentication_is_not_enabled() => await AssertRejectedAsync(
         StatusCode.FailedPrecondition,
         "etcdserver: authentication is not enabled",
         () => new DEngine.Etcd.Rpc.Auth.AuthClient(node.Channel).AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" }).ResponseAsync);

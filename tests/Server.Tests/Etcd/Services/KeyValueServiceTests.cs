@@ -25,9 +25,9 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
         await node.GrantAsync();
         RangeRequest range = new() { Key = Utf8("future"), Revision = revision + 1 };
         TxnRequest write = new() { Success = { new RequestOp { RequestPut = new() { Key = Utf8("never") } }, new RequestOp { RequestRange = range } } };
-        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.RangeAsync(range).ResponseAsync);
-        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.TxnAsync(write).ResponseAsync);
-        await RefusedAsync(StatusCode.OutOfRange, Future, () => node.Keys.CompactAsync(new CompactionRequest { Revision = revision + 1 }).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.OutOfRange, Future, () => node.Keys.RangeAsync(range).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.OutOfRange, Future, () => node.Keys.TxnAsync(write).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.OutOfRange, Future, () => node.Keys.CompactAsync(new CompactionRequest { Revision = revision + 1 }).ResponseAsync);
         Assert.Empty((await node.Keys.RangeAsync(Prefix("never"))).Kvs);
     }
 

@@ -35,7 +35,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await cluster.StopNodeAsync(2);
 
-        await RefusedAsync(StatusCode.Unavailable, "etcdserver: no leader", () => NextAsync(demanding.ResponseStream).WaitAsync(Waiting.Limit));
+        await AssertRejectedAsync(StatusCode.Unavailable, "etcdserver: no leader", () => NextAsync(demanding.ResponseStream).WaitAsync(Waiting.Limit));
         await cluster.StartNodeAsync(2);
         _ = await cluster[1].WaitReadyAsync().WaitAsync(Waiting.Limit);
         await RenewAsync(patient);

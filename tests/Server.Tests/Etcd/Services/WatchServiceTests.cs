@@ -245,7 +245,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             Assert.False((await CreateAsync(streams[0], new() { Key = Utf8("key") })).Canceled);
             foreach (WatchCall stream in streams[1..])
                 Assert.Contains("max_watcher_count", (await CreateAsync(stream, new() { Key = Utf8("key") })).CancelReason, StringComparison.Ordinal);
-            await RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.PutAsync("key", "1"));
+            await AssertRejectedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => small.PutAsync("key", "1"));
 
             // .NET's client discards even a complete response if the connection closes while its request is open.
             foreach (WatchCall stream in streams) await stream.RequestStream.CompleteAsync();

@@ -31,7 +31,7 @@ public sealed class WatchWithoutLeaderTests
         using GrpcChannel channel = TestedCluster.OpenChannel(cluster.Endpoints[0]);
         using WatchCall stream = Open(channel);
 
-        await RefusedAsync(StatusCode.Unavailable, "etcdserver: no leader", () => NextAsync(stream.ResponseStream));
+        await AssertRejectedAsync(StatusCode.Unavailable, "etcdserver: no leader", () => NextAsync(stream.ResponseStream));
     }
 
     private static WatchCall Open(GrpcChannel channel) => new Watch.WatchClient(channel).Watch(new Metadata { { "hasleader", "true" } }, Deadline);

@@ -66,14 +66,14 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     {
         await using Installation release = await Installation.CreateAsync(plane, "mistaken");
         string[] mistake = ["--set", "settings.store.max_bites=1", "--timeout", "3s"];
-        await release.AssertRefusedAsync("post-install", "install", mistake);
+        await release.AssertRejectedAsync("post-install", "install", mistake);
         await release.UntilAsync(() => Task.FromResult(release.Kubelet.ToString().Contains("max_bites", StringComparison.Ordinal)));
         await release.HelmAsync("upgrade");
         using Writer writer = await release.ConnectAsync();
         await writer.PutAsync();
         (int stops, JsonNode before) = (release.Kubelet.Stops.Length, await CertificatesAsync(release));
 
-        await release.AssertRefusedAsync("post-upgrade", "upgrade", [.. mistake, "--set", "tls.hosts={store.example.test}"]);
+        await release.AssertRejectedAsync("post-upgrade", "upgrade", [.. mistake, "--set", "tls.hosts={store.example.test}"]);
         await release.UntilAsync(() => Task.FromResult(Pods.Any(pod => release.Kubelet[pod].Said.Contains("max_bites", StringComparison.Ordinal))));
         await UntilJobHasLookedAsync(release, times: 3);
         Assert.Single(release.Kubelet.Stops[stops..]);
@@ -108,7 +108,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writer.BackUpAsync();
 
         await release.UninstallAsync();
-        await release.AssertRefusedAsync("a restore needs new ones", "install", restore);
+        await release.AssertRejectedAsync("a restore needs new ones", "install", restore);
         await release.HelmAsync("install", archive);
         await writer.AssertNothingIsLostAsync();
 
@@ -118,14 +118,14 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         Assert.Empty(release.Kubelet.Ready);
         await release.UninstallAsync();
         await release.DeleteAllAsync("persistentvolumeclaims");
-        await release.AssertRefusedAsync("its volumes are gone", "install", archive);
+        await release.AssertRejectedAsync("its volumes are gone", "install", archive);
 
         await release.DeleteAllAsync("configmaps");
         await AssertRebuildWaitsAsync(release, archive);
         await release.HelmAsync("upgrade", restore);
         await release.UntilAllVoteAsync(writer, pods: 5);
         await writer.AssertNothingIsLostAsync();
-        await release.AssertRefusedAsync("dengine remove 4", "upgrade", archive);
+        await release.AssertRejectedAsync("dengine remove 4", "upgrade", archive);
 
         // The values still ask for a restore. A pod that obeyed them now would belong to a different cluster.
         await writer.PutAsync();
@@ -142,12 +142,12 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await using Installation release = await Installation.CreateAsync(plane, "refused");
         await release.HelmAsync("install");
 
-        await release.AssertRefusedAsync($"ports.node={release.Ports[0]}", "upgrade", "--set", "ports.node=9");
-        await release.AssertRefusedAsync($"ports.monitoring={release.Ports[1]}", "upgrade", "--set", "ports.monitoring=9");
+        await release.AssertRejectedAsync($"ports.node={release.Ports[0]}", "upgrade", "--set", "ports.node=9");
+        await release.AssertRejectedAsync($"ports.monitoring={release.Ports[1]}", "upgrade", "--set", "ports.monitoring=9");
 
         JsonNode certificates = await CertificatesAsync(release);
         await Api.DeleteAsync(release.PathOf("secrets/dengine-authority"));
-        await release.AssertRefusedAsync("tls.secret=dengine-node", "upgrade");
+        await release.AssertRejectedAsync("tls.secret=dengine-node", "upgrade");
         await release.HelmAsync("upgrade", "--set", "tls.secret=dengine-node");
         Assert.True(JsonNode.DeepEquals(certificates, await CertificatesAsync(release)));
     }
@@ -247,7 +247,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         release.Chart = Helm.Chart;
         await release.HelmAsync("upgrade", "--reuse-values");
         Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Order());
-        await release.AssertRefusedAsync("Set fullnameOverride=dengine", "upgrade", "--set", "fullnameOverride=store");
+        await release.AssertRejectedAsync("Set fullnameOverride=dengine", "upgrade", "--set", "fullnameOverride=store");
 
         await OrphanPodsAsync(release);
         await release.HelmAsync("upgrade", "--reset-then-reuse-values", "--set", "storage.size=20Gi,image=dengine:0.8.0");
@@ -275,7 +275,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await CreateSecretAsync(release, "dengine-tls", "ca.crt", "tls.crt", "tls.key");
 
         release.Name = "shop";
-        await release.AssertRefusedAsync("Set tls.standardNames=true", "install", "--set", "fullnameOverride=dengine,tls.secret=dengine-tls");
+        await release.AssertRejectedAsync("Set tls.standardNames=true", "install", "--set", "fullnameOverride=dengine,tls.secret=dengine-tls");
         await release.HelmAsync("install", "--set", "fullnameOverride=dengine,tls.secret=dengine-tls,tls.standardNames=true");
 
         using Writer writer = new($"https://dengine.issued.svc:{release.Ports[0]}", release.Kubelet, release.Directory);

@@ -85,7 +85,7 @@ internal sealed class Installation : IAsyncDisposable
 
     public async Task AssertSucceedsAsync(Tool helm) => Assert.True(await helm.EndAsync() == 0, $"{helm}\n{Kubelet}");
 
-    public async Task AssertRefusedAsync(string reason, string verb, params string[] arguments)
+    public async Task AssertRejectedAsync(string reason, string verb, params string[] arguments)
     {
         using Tool helm = StartHelm(verb, arguments);
         Assert.True(await helm.EndAsync() != 0 && helm.Error.Contains(reason, StringComparison.Ordinal), $"{helm}");

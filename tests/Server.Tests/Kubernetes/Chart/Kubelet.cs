@@ -14,7 +14,7 @@ internal sealed class Kubelet : IAsyncDisposable
     private readonly HashSet<string> _down = [];
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Task _running;
-    private volatile string? _lastRefusal;
+    private volatile string? _lastRejection;
     private volatile bool _isEnding;
 
     public Kubelet(ApiClient api, Containers containers, string space) => _running = Task.Run(async () =>
@@ -48,7 +48,7 @@ internal sealed class Kubelet : IAsyncDisposable
         return Task.CompletedTask;
     });
 
-    public override string ToString() => $"{_running.Exception}{_lastRefusal}\n{string.Concat(_all.Select(pod => $"--- {pod.Name}\n{pod.Said}"))}";
+    public override string ToString() => $"{_running.Exception}{_lastRejection}\n{string.Concat(_all.Select(pod => $"--- {pod.Name}\n{pod.Said}"))}";
 
     public async ValueTask DisposeAsync()
     {
@@ -70,10 +70,10 @@ internal sealed class Kubelet : IAsyncDisposable
             await Task.WhenAll((await api.GetAsync($"/api/v1/namespaces/{space}/pods")).Items()
                 .Where(pod => !_down.Contains(pod.Name())).Select(pod => Find(pod).StepAsync(pod["metadata"]!["deletionTimestamp"] is not null, OnStop)));
         }
-        catch (HttpRequestException refused)
+        catch (HttpRequestException rejected)
         {
             // For example, a Secret does not exist yet, or a pod has been deleted in the meantime.
-            _lastRefusal = refused.Message;
+            _lastRejection = rejected.Message;
         }
 
         RunningPod Find(JsonNode pod)

@@ -19,7 +19,7 @@ internal sealed class ApiClient : IDisposable
         _http.DefaultRequestHeaders.Authorization = new("Bearer", credentials.Token);
     }
 
-    public static async Task AssertRefusedAsync(HttpStatusCode status, Task request) =>
+    public static async Task AssertRejectedAsync(HttpStatusCode status, Task request) =>
         Assert.Equal(status, (await Assert.ThrowsAsync<HttpRequestException>(() => request)).StatusCode);
 
     public Task<JsonNode> GetAsync(string path) => CallAsync(HttpMethod.Get, path);

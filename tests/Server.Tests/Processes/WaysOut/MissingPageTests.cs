@@ -20,13 +20,13 @@ public sealed class MissingPageTests
         StartAll(cluster);
         foreach (int node in nodes) await cluster[node].UntilSaidAsync("majority of the voters have lost");
         Session preview = await AcceptLossAsync(cluster, 1, "--dry-run");
-        Session refused = await AcceptLossAsync(cluster, 1, "--yes");
+        Session rejected = await AcceptLossAsync(cluster, 1, "--yes");
         await KillAllAsync(cluster);
 
         Assert.Contains(Path.GetFileName(pages[0]), cluster[1].Said, StringComparison.Ordinal);
-        Assert.Equal((0, 1), (preview.ExitCode, refused.ExitCode));
+        Assert.Equal((0, 1), (preview.ExitCode, rejected.ExitCode));
         Assert.Contains("every key is lost", preview.Out, StringComparison.Ordinal);
-        Assert.All(["put intact copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, refused.Error, StringComparison.Ordinal));
+        Assert.All(["put intact copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, rejected.Error, StringComparison.Ordinal));
         Assert.All(nodes, node => Assert.Equal(pagesLeft[node - 1], FilesOf(cluster, node, "*.page")));
 
         foreach (int node in nodes) File.Move(Aside(node), pages[node - 1]);
@@ -96,9 +96,9 @@ public sealed class MissingPageTests
 
         // A link to itself cannot be opened, not even by root.
         File.CreateSymbolicLink(page, page);
-        await AssertRefusedAsync("could not be read");
+        await AssertRejectedAsync("could not be read");
         File.Delete(page);
-        await AssertRefusedAsync("is missing");
+        await AssertRejectedAsync("is missing");
 
         Assert.Equal(files, FilesOf(cluster, 1, "snapshot-*"));
         File.Move(aside, page);
@@ -106,7 +106,7 @@ public sealed class MissingPageTests
         Assert.Equal("1", (await cluster.Run("get", LastKey)).Out.TrimEnd());
         Assert.Empty(await FindMissingAsync(cluster));
 
-        async Task AssertRefusedAsync(string why)
+        async Task AssertRejectedAsync(string why)
         {
             cluster.Start(1);
             Assert.NotEqual(0, await cluster[1].WaitForExitAsync());

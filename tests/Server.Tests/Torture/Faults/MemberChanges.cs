@@ -14,7 +14,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
 
         // If the response is lost, the leader's rejection of the retry shows success.
         // The node's own role does not, because a learner is a ready follower too.
-        await OrderAsync(["replace", $"{node.Id}"], refusalIfDone: "nothing to replace");
+        await OrderAsync(["replace", $"{node.Id}"], rejectionIfDone: "nothing to replace");
     }
 
     /// <summary>The spare machine joins, and votes in place of another one, which is then the spare.</summary>
@@ -60,12 +60,12 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         node.DiskTurn.Release();
     }
 
-    private async Task OrderAsync(string[] order, string? refusalIfDone = null)
+    private async Task OrderAsync(string[] order, string? rejectionIfDone = null)
     {
         Session? last = null;
         await Patiently.UntilAsync(
             $"dengine {string.Join(' ', order)} is done",
-            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (refusalIfDone is not null && last.Error.Contains(refusalIfDone, StringComparison.Ordinal)),
+            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
             abort,
             () => last?.Error);
     }

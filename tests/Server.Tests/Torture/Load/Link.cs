@@ -15,7 +15,7 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The error codes that guarantee that nothing was written.</summary>
-    private static readonly string[] Refusals =
+    private static readonly string[] Rejections =
     [
         ErrorCodes.NoLeader, ErrorCodes.NotReady, ErrorCodes.Overloaded, ErrorCodes.StorageFull, ErrorCodes.LeaseNotFound, ErrorCodes.Compacted,
     ];
@@ -44,7 +44,7 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
     /// <summary>Maps an error to the outcome of its call, or to null if no fault of the run explains that error.</summary>
     public static Answer? AnswerOf(Exception error) => error switch
     {
-        DEngineException { Code: var code } when Refusals.Contains(code) => new(Outcome.Refused, code),
+        DEngineException { Code: var code } when Rejections.Contains(code) => new(Outcome.Refused, code),
 
         // The service's calls begin when the last node's new process is launched, which may be before that node has reported its code to the others.
         InvalidRequestException { Message: var text }

@@ -37,7 +37,7 @@ internal sealed class SnapshotFileProperty
         LogPosition said = _flaw == Flaw.OtherPosition ? random.OneOf(new LogPosition(2, 17), new LogPosition(3, 18), LogPosition.Origin) : _last;
         int level = FeatureLevel.Newest.Value + (_flaw == Flaw.NewerLevel ? 1 : 0);
         _image = new SnapshotImage(said, level, _flaw == Flaw.OtherVersion ? random.OneOf(3, 4) : 2, _flaw == Flaw.OtherMark ? '2' : '1');
-        _parts[0].IsRefused = _flaw is Flaw.OtherVersion or Flaw.NewerLevel;
+        _parts[0].IsRejected = _flaw is Flaw.OtherVersion or Flaw.NewerLevel;
         _parts[0].IsMalformed = _flaw == Flaw.OtherMark;
         _random = random;
     }
@@ -77,10 +77,10 @@ internal sealed class SnapshotFileProperty
         }
     }
 
-    private void Add(byte section, byte[] payload, bool isRefused = false, bool isProved = false)
+    private void Add(byte section, byte[] payload, bool isRejected = false, bool isProved = false)
     {
         _image.Add(section, payload);
-        _parts.Add(new Part { IsRefused = isRefused, IsProvedByDigest = isProved, IsDigest = section == SnapshotImage.Digest });
+        _parts.Add(new Part { IsRejected = isRejected, IsProvedByDigest = isProved, IsDigest = section == SnapshotImage.Digest });
     }
 
     private byte[] Payload() =>
@@ -88,7 +88,7 @@ internal sealed class SnapshotFileProperty
 
     private void Write()
     {
-        if (_flaw == Flaw.UnknownMembers) Add(5, _random.Filled(_random.Next(4)), isRefused: true);
+        if (_flaw == Flaw.UnknownMembers) Add(5, _random.Filled(_random.Next(4)), isRejected: true);
         if (_flaw != Flaw.WrongState && _random.Chance(0.2)) Add(SnapshotImage.Omitted, Payload());
         for (long count = _random.Next(4); count > 0; count--)
         {
@@ -99,11 +99,11 @@ internal sealed class SnapshotFileProperty
             Add(SnapshotImage.State, piece, isProved: !isOfApplication);
         }
 
-        if (_flaw == Flaw.UnknownSection) Add(_random.OneOf<byte>(0, 7), [], isRefused: true);
+        if (_flaw == Flaw.UnknownSection) Add(_random.OneOf<byte>(0, 7), [], isRejected: true);
         byte[] digest = SnapshotImage.DigestChunk(_machine.DigestOf([.. _pieces]) + (_flaw == Flaw.WrongState ? 1UL : 0));
         if (_flaw == Flaw.WrongSessions) digest[16] = 1;
         if (_flaw == Flaw.OtherDigestSize) Array.Resize(ref digest, _random.OneOf(24, 31, 33, 48));
-        Add(SnapshotImage.Digest, digest, isRefused: _flaw is Flaw.WrongState or Flaw.WrongSessions or Flaw.OtherDigestSize);
+        Add(SnapshotImage.Digest, digest, isRejected: _flaw is Flaw.WrongState or Flaw.WrongSessions or Flaw.OtherDigestSize);
         byte[] end = BitConverter.GetBytes(_image.Ends.Count - 1L + (_flaw == Flaw.WrongCount ? _random.OneOf(-1, 1) : 0));
         Add(SnapshotImage.End, _flaw == Flaw.LongEnd ? [.. end, 0] : end);
         _parts[^1].IsMalformed = _flaw is Flaw.WrongCount or Flaw.LongEnd;
@@ -144,7 +144,7 @@ internal sealed class SnapshotFileProperty
             bool isGuessed = part.Flips == 1 && part.IsLong;
             if (_image.Ends[i] > length || part.Flips > 1 || part.IsMalformed || (isGuessed && !part.IsProvedByDigest)) return Verdict.Damaged;
             needsProof |= isGuessed;
-            if (part.IsRefused) return needsProof ? Verdict.Damaged : Verdict.OfOtherVersion;
+            if (part.IsRejected) return needsProof ? Verdict.Damaged : Verdict.OfOtherVersion;
             if (part.IsDigest && needsProof && _machine.DigestOf() == 0) return Verdict.Damaged;
         }
 
@@ -160,7 +160,7 @@ internal sealed class SnapshotFileProperty
         using var files = new SnapshotFiles(disk);
         SnapshotId found = files.Open();
         int flips = _parts.Sum(part => part.Flips);
-        if (!_parts[0].IsRefused)
+        if (!_parts[0].IsRejected)
         {
             ScrubStep step = files.Scrub(int.MaxValue);
             bool isFlawed = flips > 0 || bytes.Length != _image.Id.Bytes || _flaw == Flaw.OtherPosition || _parts.Exists(part => part.IsMalformed);
@@ -204,7 +204,7 @@ internal sealed class SnapshotFileProperty
         public bool IsProvedByDigest { get; init; }
 
         /// <summary>Whether only a different binary can have written this part.</summary>
-        public bool IsRefused { get; set; }
+        public bool IsRejected { get; set; }
 
         /// <summary>Whether no binary can have written this part.</summary>
         public bool IsMalformed { get; set; }

@@ -103,8 +103,8 @@ public sealed class RetentionTests
     {
         ArchivePoint wronglyDated = At(5) with { DateMs = At(900).DateMs }, later = At(50) with { Position = new LogPosition(2, 50) };
         ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, wronglyDated).Name, ArchiveFile.Full(Own with { Number = 3 }, later).Name]);
-        string refusal = Assert.Throws<RestorePointException>(() => new PointFinder(new Listing([]), catalog).Find(new RestorePoint())).Message;
-        Assert.Contains("--revision 50 --lineage 00000003", refusal, StringComparison.Ordinal);
+        string rejection = Assert.Throws<RestorePointException>(() => new PointFinder(new Listing([]), catalog).Find(new RestorePoint())).Message;
+        Assert.Contains("--revision 50 --lineage 00000003", rejection, StringComparison.Ordinal);
     }
 
     [Fact]

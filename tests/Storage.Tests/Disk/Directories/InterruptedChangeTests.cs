@@ -43,7 +43,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         Assert.Equal(change == ChangeKind.Recover ? [.. OldFiles.Select(name => Kept + name), .. NewPages] : [], undisturbed.List().Except([.. OwnFiles, OldFiles[3]]));
         Assert.Subset(undisturbed.List().ToHashSet(), OwnFiles.ToHashSet());
 
-        int refusals = 0;
+        int rejections = 0;
         var random = new DeterministicRandom(1);
         for (int first = 0; ; first++)
         {
@@ -52,7 +52,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
                 SimulatedDisk disk = Prepare(change);
                 if (!RunWithFault(change, disk, first, kind, ref random))
                 {
-                    Assert.True(refusals > 0, "no fault has left an unfinished change");
+                    Assert.True(rejections > 0, "no fault has left an unfinished change");
                     return;
                 }
 
@@ -70,7 +70,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
             if (DirectoryChange.FindUnfinished(disk) is { } unfinished)
             {
                 Assert.Equal(change, unfinished);
-                refusals++;
+                rejections++;
                 return false;
             }
 

@@ -133,14 +133,14 @@ public sealed class OpeningTests : IDisposable
     [InlineData(7, 7, false)]
     [InlineData(7, 0, false)]
     [InlineData(0, 8, false)]
-    public void Only_the_log_of_another_known_directory_is_rejected_and_before_any_file_is_renamed(ulong writer, ulong reader, bool isRefused)
+    public void Only_the_log_of_another_known_directory_is_rejected_and_before_any_file_is_renamed(ulong writer, ulong reader, bool isRejected)
     {
         _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(writer) };
         _bench.Begin(1);
         Disk.Rename(First, SegmentName.Again(1));
         _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(reader) };
-        Assert.Equal(isRefused ? typeof(ForeignStorageException) : null, Record.Exception(() => _bench.Open())?.GetType());
-        Assert.Equal(isRefused, Disk.Exists(SegmentName.Again(1)));
+        Assert.Equal(isRejected ? typeof(ForeignStorageException) : null, Record.Exception(() => _bench.Open())?.GetType());
+        Assert.Equal(isRejected, Disk.Exists(SegmentName.Again(1)));
     }
 
     [Theory]

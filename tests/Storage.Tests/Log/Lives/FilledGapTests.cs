@@ -213,7 +213,7 @@ public sealed class FilledGapTests
     [Theory]
     [InlineData(DiskOperationKind.Write)]
     [InlineData(DiskOperationKind.Delete)]
-    public void Segments_whose_drop_failed_on_a_full_disk_are_freed_at_the_next_attempt(DiskOperationKind refused)
+    public void Segments_whose_drop_failed_on_a_full_disk_are_freed_at_the_next_attempt(DiskOperationKind rejected)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog first = LogHarness.Open(disk, LogHarness.Tiny))
@@ -232,7 +232,7 @@ public sealed class FilledGapTests
         List<long> held = files.List();
         disk.CapacityBytes = disk.UsedBytes + LogHarness.Tiny.SegmentBytes;
 
-        disk.Faults = new FullForSegments(refused);
+        disk.Faults = new FullForSegments(rejected);
         log.GiveBack();
         log.GiveBack();
         Assert.Equal([.. held, held[^1] + 1], files.List());

@@ -62,7 +62,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     private LogPosition Last => _log.Count > 0 ? _log[^1] : _base;
 
     /// <summary>Whether the node permanently fails to start, because neither the log nor the hard-state file has a readable term and vote.</summary>
-    public bool IsRefused { get; private set; }
+    public bool IsRejected { get; private set; }
 
     public void Run()
     {
@@ -70,9 +70,9 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         {
             LiveOn();
         }
-        catch (StorageDamagedException refused) when (_isCopyDamaged && refused.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
+        catch (StorageDamagedException rejected) when (_isCopyDamaged && rejected.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
         {
-            IsRefused = true;
+            IsRejected = true;
         }
     }
 

@@ -13,16 +13,16 @@ public sealed class LogLivesTests
     public void After_any_sequence_of_faults_a_log_opens_and_reports_what_it_lacks_unless_its_vote_is_lost(bool isMemoryFirst)
     {
         int damaged = 0;
-        int refused = 0;
+        int rejected = 0;
         for (ulong seed = 1; seed <= (ulong)Runs; seed++)
         {
             LogLives lives = Run(seed, isMemoryFirst);
             damaged += lives.DamagedStarts;
-            if (lives.IsRefused) refused++;
+            if (lives.IsRejected) rejected++;
         }
 
         Assert.True(damaged > Runs, "damage happens");
-        Assert.True(refused < Runs / 10, "only logs whose votes are lost are refused");
+        Assert.True(rejected < Runs / 10, "only logs whose votes are lost are refused");
     }
 
     /// <summary>

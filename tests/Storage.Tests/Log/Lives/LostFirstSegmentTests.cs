@@ -26,8 +26,8 @@ public sealed class LostFirstSegmentTests
 
         bench.Log.Dispose();
         bench.Disk.Lose(SegmentName.Of(1));
-        StorageDamagedException refusal = Assert.Throws<StorageDamagedException>(() => bench.Open());
-        Assert.Contains($"{SegmentName.Of(1)} is missing", refusal.Message, StringComparison.Ordinal);
+        StorageDamagedException rejection = Assert.Throws<StorageDamagedException>(() => bench.Open());
+        Assert.Contains($"{SegmentName.Of(1)} is missing", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -71,11 +71,11 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 | term=1? 1:2", false)]
     [InlineData("1:1 | 1:2", true)]
     [InlineData("1:1 unsynced | 1:2", true)]
-    public void A_first_segment_may_be_missing_only_if_it_was_dropped_or_its_drop_record_may_be_lost(string script, bool isRefused)
+    public void A_first_segment_may_be_missing_only_if_it_was_dropped_or_its_drop_record_may_be_lost(string script, bool isRejected)
     {
         using var log = new ScriptedSegments(script);
         log.Disk.Delete(SegmentName.Of(1));
-        if (!isRefused) Assert.Equal("1:2", EntryText.Of(log.Replay().Entries));
+        if (!isRejected) Assert.Equal("1:2", EntryText.Of(log.Replay().Entries));
         else Assert.StartsWith($"{SegmentName.Of(1)} is missing", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
     }
 

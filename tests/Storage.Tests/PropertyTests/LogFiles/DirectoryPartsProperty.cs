@@ -176,7 +176,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         LogRecovery found = default;
         Exception? error = ErrorOf(() => found = log.Open(_ => { }));
         bool isForeign = isOwned && !options.Owner.IsNone && options.Owner != Owner;
-        Type? due = isForeign ? typeof(ForeignStorageException) : isMissed || IsRefused(options.IsForReading) ? typeof(StorageDamagedException) : null;
+        Type? due = isForeign ? typeof(ForeignStorageException) : isMissed || IsRejected(options.IsForReading) ? typeof(StorageDamagedException) : null;
         if (error?.GetType() != due || (error is not null && changes > (!isForeign && _segment == SegmentFate.BetweenNames ? 1 : 0)))
             throw Broken($"is opened as {options.Owner}, with {changes} changes and \"{error?.Message}\"; due is {due?.Name ?? "a start"}");
         if (error is not null) return;
@@ -187,7 +187,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     private void JudgeInspection()
     {
         LogInspection found = LogInspection.Read(_disk);
-        bool isDamaged = IsRefused(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
+        bool isDamaged = IsRejected(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
         if (isDamaged != found.Damage.Length > 0 || found.Repairable > 0)
             throw Broken($"is inspected with {found.Repairable} repairs and \"{found.Damage}\"");
     }
@@ -199,7 +199,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         return isThere;
     }
 
-    private bool IsRefused(bool isForReading)
+    private bool IsRejected(bool isForReading)
     {
         if (_segment == SegmentFate.Gone) return _copy is not (CopyFate.Gone or CopyFate.Unreadable) && !IsNew;
 
@@ -221,7 +221,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         WriteLog(source, Owner, default, 1, SnapshotEntries, EntryKind.Noop);
         byte[] first = Save(new DirectoryBackup(source, bootId: 1), out _);
         if (Restore(source) is null || source.Shown().Count != 2) throw Broken("is overwritten by a restore");
-        if (Restore(_disk) is { } refusal) throw Broken($"is not restored: {refusal.Message}");
+        if (Restore(_disk) is { } rejection) throw Broken($"is not restored: {rejection.Message}");
         if (_copy > CopyFate.Unreadable || _segment > SegmentFate.BetweenNames) return;
         Prepare(SnapshotEntries + 1);
         bool isOther = _random.Chance(0.2), hasEntries = !isOther && _segment != SegmentFate.Gone;

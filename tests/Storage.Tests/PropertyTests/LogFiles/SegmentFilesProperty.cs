@@ -85,8 +85,8 @@ internal static class SegmentFilesProperty
 
         long lastTold = 0;
         LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastTold = record.IsEntry ? record.Position.Index : lastTold);
-        bool isRefused = found.Damage.Contains($"contains entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
-        bool isRight = forged == entries[^1] ? isRefused && lastTold == index : !isRefused && lastTold == covered + 3 && found.Segments.SequenceEqual(needed);
+        bool isRejected = found.Damage.Contains($"contains entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
+        bool isRight = forged == entries[^1] ? isRejected && lastTold == index : !isRejected && lastTold == covered + 3 && found.Segments.SequenceEqual(needed);
         if (!isRight) throw new XunitException($"a log needs {string.Join(", ", needed)}, {forged} is forged, and an inspection shows {found}");
     }
 }

@@ -27,7 +27,7 @@ internal sealed class VoteCopyProperty : IDisposable
     private readonly ulong _owner;
     private DeterministicRandom _random;
     private (int Writes, int Syncs) _cost;
-    private bool _wasDeleteRefused;
+    private bool _wasDeleteRejected;
 
     private VoteCopyProperty(DeterministicRandom random)
     {
@@ -77,7 +77,7 @@ internal sealed class VoteCopyProperty : IDisposable
     {
         if (operation.Kind == DiskOperationKind.Write) _cost.Writes++;
         if (operation.Kind == DiskOperationKind.Sync) _cost.Syncs++;
-        _wasDeleteRefused |= operation.Kind == DiskOperationKind.Delete && fault != DiskFaultKind.None;
+        _wasDeleteRejected |= operation.Kind == DiskOperationKind.Delete && fault != DiskFaultKind.None;
     }
 
     private VoteCopy DrawContent() => new(
@@ -149,7 +149,7 @@ internal sealed class VoteCopyProperty : IDisposable
         _faults.Chance = isNew ? 0.3 : 0;
         if (!Succeeds(() => _file.Open(due.Vote, (LogCompleteness)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
         {
-            if (_disk.OpenFiles > 0 || (_disk.Shown().Count > 0 && !_wasDeleteRefused)) throw Broken("finds no room to be made, and leaves a file");
+            if (_disk.OpenFiles > 0 || (_disk.Shown().Count > 0 && !_wasDeleteRejected)) throw Broken("finds no room to be made, and leaves a file");
             return;
         }
 
@@ -166,22 +166,22 @@ internal sealed class VoteCopyProperty : IDisposable
 
     private void WriteAndMend(VoteCopy due)
     {
-        bool isUnsynced = false, isRefused = false;
+        bool isUnsynced = false, isRejected = false;
         for (int step = 0; step < 16; step++)
         {
             long roll = _random.Next(8);
             (int Writes, int Syncs) price = (0, isUnsynced ? 1 : 0);
-            bool isHarmed = roll == 7 && !isUnsynced && !isRefused;
+            bool isHarmed = roll == 7 && !isUnsynced && !isRejected;
             if (isHarmed) Harm(due);
             _cost = default;
             if (roll < 5)
             {
                 VoteCopy next = DrawChange(due, roll);
-                price = (next == due && !isRefused ? 0 : 1, 0);
+                price = (next == due && !isRejected ? 0 : 1, 0);
                 bool isWritten = TryWrite(next, due);
-                if (price.Writes > 0) (due, isUnsynced, isRefused) = isWritten ? (next, true, false) : (due, isUnsynced, true);
+                if (price.Writes > 0) (due, isUnsynced, isRejected) = isWritten ? (next, true, false) : (due, isUnsynced, true);
             }
-            else if (roll == 5 && !isRefused)
+            else if (roll == 5 && !isRejected)
             {
                 _file.Sync();
                 isUnsynced = false;
@@ -189,12 +189,12 @@ internal sealed class VoteCopyProperty : IDisposable
             else
             {
                 if (_file.Repair() != isHarmed) throw Broken(isHarmed ? "is damaged, and is not mended" : "is mended, and was not damaged");
-                price = isRefused ? default : isHarmed ? (2, 2) : price;
-                isUnsynced &= isRefused;
+                price = isRejected ? default : isHarmed ? (2, 2) : price;
+                isUnsynced &= isRejected;
             }
 
             var kept = new VoteCopy(_file.Written, (byte)_file.Standing, _file.Reach.Packed, _owner, Life, _file.Committed);
-            if (kept != due || (!isRefused && VoteCopy.Read(_disk) != due)) throw Broken($"is to say {due}; it keeps {kept}, and says {VoteCopy.Read(_disk)}");
+            if (kept != due || (!isRejected && VoteCopy.Read(_disk) != due)) throw Broken($"is to say {due}; it keeps {kept}, and says {VoteCopy.Read(_disk)}");
             if (_cost != price) throw Broken($"takes {_cost} writes and syncs for what takes {price}");
         }
     }

@@ -6,7 +6,7 @@ internal sealed class CallFacts
     /// <summary>The number of operations that change the disk.</summary>
     public int Changes { get; set; }
 
-    public int Refusals { get; set; }
+    public int Rejections { get; set; }
 
     /// <summary>Whether the device has failed, or has rejected a sync (D6).</summary>
     public bool HasFailed { get; set; }
@@ -15,7 +15,7 @@ internal sealed class CallFacts
 
     public bool HasSegmentSyncFailed { get; set; }
 
-    public bool IsCopyRefused { get; set; }
+    public bool IsCopyRejected { get; set; }
 
     public bool IsWritingNote { get; set; }
 

@@ -82,7 +82,7 @@ internal sealed partial class LogLifeProperty
             throw Broken($"is told that entries before {index} are not needed, and writes {drop?.ToString() ?? "nothing"}");
         if (!isAlone) return;
         Vouch();
-        if (!_watch.HasRefused) JudgeSegmentFiles();
+        if (!_watch.HasRejected) JudgeSegmentFiles();
         if (drop is null || !IsAtEase) return;
         if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= NoteLimit) throw Broken("closes a segment that has room for a drop");
 

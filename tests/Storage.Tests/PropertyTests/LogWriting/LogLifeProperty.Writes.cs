@@ -90,13 +90,13 @@ internal sealed partial class LogLifeProperty
         bool begins = batch.Recovery is not (null or RecoveryReason.None);
         bool replaces = batch.Fills.Count == 0 && (batch.EntryCount > 0 || batch.TruncateFrom is not null);
         bool leavesStanding = begins || (replaces && _mayBeFilled), hadLeftover = _watch.HasLeftover, wasSure = _standing is not null;
-        Outcome outcome = Call(() => _log!.Write(batch), mayBeRefused: true);
+        Outcome outcome = Call(() => _log!.Write(batch), mayBeRejected: true);
         if (outcome == Outcome.Ended) return outcome;
         if (leavesStanding) (_mayBeFilled, _standing) = (false, outcome == Outcome.Done ? VoteCopy.Incomplete : null);
         if (begins) _committed = (0, outcome == Outcome.Done ? 0 : _committed.High);
-        if (outcome == Outcome.Refused)
+        if (outcome == Outcome.Rejected)
         {
-            JudgeRefusal(batch);
+            CheckRejection(batch);
             return outcome;
         }
 
@@ -156,14 +156,14 @@ internal sealed partial class LogLifeProperty
 
         if (!IsAtEase) return;
         if ((Seen.SegmentSyncs > 0 && !hadLeftover) || (Seen.CopyWrites > 0 && !mayWriteCopy)) throw Broken("syncs, or writes its copy, for a plain batch");
-        if (!_watch.HasRefused && _journal.Last.End + (isNote ? 0 : NoteBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
+        if (!_watch.HasRejected && _journal.Last.End + (isNote ? 0 : NoteBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
             throw Broken("makes a file longer that has room, so that the next sync has its length to write");
     }
 
     /// <summary>The offset up to which control records certainly fit in the segment in which the call began.</summary>
-    private long NoteLimit => Math.Max(_options.SegmentBytes, _watch.HasRefused ? 0 : _before.FileBytes);
+    private long NoteLimit => Math.Max(_options.SegmentBytes, _watch.HasRejected ? 0 : _before.FileBytes);
 
-    private void JudgeRefusal(PersistBatch batch)
+    private void CheckRejection(PersistBatch batch)
     {
         if (_journal.From(_before.Count).Any(record => record.Role is not (JournalRole.Header or JournalRole.Drop)))
             throw Broken("has written a batch that it refuses");
@@ -185,7 +185,7 @@ internal sealed partial class LogLifeProperty
     /// <summary>Checks that the hard-state file matches the log after a sync (D4, D10, D11).</summary>
     private void JudgeCopy()
     {
-        if (_watch.IsCopyInDoubt || Seen.IsCopyRefused) return;
+        if (_watch.IsCopyInDoubt || Seen.IsCopyRejected) return;
         VoteCopy said = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
         byte standing = State.Recovery != RecoveryReason.None ? _standing ?? said.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
         long committed = said.Committed == _committed.Low ? _committed.Low : _committed.High;
@@ -197,7 +197,7 @@ internal sealed partial class LogLifeProperty
     private void Finish()
     {
         _isFinishing = true;
-        Outcome outcome = Call(_log!.Finish, mayBeRefused: true);
+        Outcome outcome = Call(_log!.Finish, mayBeRejected: true);
         _isFinishing = false;
         if (outcome != Outcome.Done) return;
         Vouch();

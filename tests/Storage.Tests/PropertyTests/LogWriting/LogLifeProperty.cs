@@ -50,7 +50,7 @@ internal sealed partial class LogLifeProperty : IDisposable
     private enum Outcome
     {
         Done,
-        Refused,
+        Rejected,
 
         /// <summary>The process has ended.</summary>
         Ended,
@@ -60,7 +60,7 @@ internal sealed partial class LogLifeProperty : IDisposable
 
     private CallFacts Seen => _watch.Call;
 
-    private bool IsAtEase => Seen.Refusals == 0;
+    private bool IsAtEase => Seen.Rejections == 0;
 
     public static void Run(DeterministicRandom random)
     {
@@ -124,8 +124,8 @@ internal sealed partial class LogLifeProperty : IDisposable
 
     /// <summary>Makes a call, and checks its outcome.</summary>
     /// <param name="call">A call of the log.</param>
-    /// <param name="mayBeRefused">Whether the call may be rejected because the disk is full, which leaves the log usable.</param>
-    private Outcome Call(Action call, bool mayBeRefused = false)
+    /// <param name="mayBeRejected">Whether the call may be rejected because the disk is full, which leaves the log usable.</param>
+    private Outcome Call(Action call, bool mayBeRejected = false)
     {
         _watch.Call = new CallFacts();
         _machine.Writes = 0;
@@ -141,13 +141,13 @@ internal sealed partial class LogLifeProperty : IDisposable
             Stop();
             return Outcome.Ended;
         }
-        catch (DiskFullException) when (mayBeRefused && !Seen.HasFailed && !IsAtEase)
+        catch (DiskFullException) when (mayBeRejected && !Seen.HasFailed && !IsAtEase)
         {
-            outcome = Outcome.Refused;
+            outcome = Outcome.Rejected;
         }
         catch (IOException error)
         {
-            JudgeFailure(error, mayBeRefused);
+            JudgeFailure(error, mayBeRejected);
             Stop();
             return Outcome.Ended;
         }
@@ -159,10 +159,10 @@ internal sealed partial class LogLifeProperty : IDisposable
     }
 
     /// <summary>A failure has a cause, is final, and leaves a loss marker if and only if acknowledged entries may be lost (D6).</summary>
-    private void JudgeFailure(IOException error, bool mayBeRefused)
+    private void JudgeFailure(IOException error, bool mayBeRejected)
     {
-        if (mayBeRefused ? !(Seen.HasFailed || Seen.IsCopyRefused) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
-        if (mayBeRefused && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
+        if (mayBeRejected ? !(Seen.HasFailed || Seen.IsCopyRejected) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
+        if (mayBeRejected && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
         bool isOwed = State.BootId != 0 && _journal.Durable < _journal.Count && (_watch.IsRunning || Seen.HasSegmentSyncFailed);
         bool isNeedless = State.BootId == 0 || (_watch.IsRunning && _vouched == _journal.Count);
         if (_machine.Writes > (isNeedless ? 0 : 1) || (isOwed && _machine.Writes == 0)) throw Broken($"notes {_machine.Writes} times that entries may be lost");

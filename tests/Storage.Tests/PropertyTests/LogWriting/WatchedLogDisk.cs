@@ -29,7 +29,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
     /// <summary>Whether the log has been opened.</summary>
     public bool IsRunning { get; set; }
 
-    public bool HasRefused { get; private set; }
+    public bool HasRejected { get; private set; }
 
     /// <summary>Whether a file other than a segment could not be deleted, and may remain until the next startup.</summary>
     public bool HasStrayFile { get; private set; }
@@ -83,7 +83,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
 
     public void SyncDirectory()
     {
-        if (!Call.HasUnsyncedName && Call.Refusals == 0) throw Broken("syncs a directory in which no name has changed");
+        if (!Call.HasUnsyncedName && Call.Rejections == 0) throw Broken("syncs a directory in which no name has changed");
         Change(DiskOperationKind.SyncDirectory, Call.IsWritingNote ? Note : "", disk.SyncDirectory);
         (Call.HasUnsyncedName, Call.HasUnsyncedSegmentName, Call.HasUnsyncedBreak) = (false, false, false);
     }
@@ -107,11 +107,11 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         long first = journal.Durable == 0 ? 1 : journal[journal.Durable - 1].After.FirstSegment;
         if (SegmentOf(name) >= first) throw Broken($"removes {name}, and no durable record says that it may (S3)");
         bool isBreak = SegmentOf(name) == first - 1;
-        if (!isBreak && !HasRefused && (Call.HasUnsyncedBreak || disk.Exists(JournalRecord.FileOf(first - 1))))
+        if (!isBreak && !HasRejected && (Call.HasUnsyncedBreak || disk.Exists(JournalRecord.FileOf(first - 1))))
             throw Broken($"removes {name} while the later ones that are dropped may still join the log");
         Call.HasUnsyncedBreak |= isBreak;
         bool isWorthKeeping = CountFiles(".old") < options.RecycledSegmentsMax && FreeBytes >= 4L * options.SegmentBytes;
-        if (IsRunning && !HasRefused && isKept != isWorthKeeping) throw Broken($"{(isKept ? "keeps" : "deletes")} {name} with {FreeBytes} bytes free");
+        if (IsRunning && !HasRejected && isKept != isWorthKeeping) throw Broken($"{(isKept ? "keeps" : "deletes")} {name} with {FreeBytes} bytes free");
     }
 
     private void Write(Handle handle, long offset, ReadOnlySpan<byte> bytes)
@@ -186,10 +186,10 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         // A failure to create the marker because it already exists is the log's own fault, and not a device error.
         Call.HasNoteFailed |= name == Note && !(kind == DiskOperationKind.Create && disk.Exists(Note));
         if (error is not DiskFullException) return;
-        Call.Refusals++;
-        Call.IsCopyRefused |= name == VoteCopy.File;
+        Call.Rejections++;
+        Call.IsCopyRejected |= name == VoteCopy.File;
         IsCopyInDoubt |= name == VoteCopy.File;
-        HasRefused = true;
+        HasRejected = true;
         HasStrayFile |= kind == DiskOperationKind.Delete && SegmentOf(name) == 0;
     }
 

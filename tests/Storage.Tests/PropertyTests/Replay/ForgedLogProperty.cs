@@ -29,9 +29,9 @@ internal static class ForgedLogProperty
             if (part == read[0]) continue;
             byte[] bytes = [.. part.Written];
             LogPart before = read[read.IndexOf(part) - 1];
-            string? refusal = part.IsHeader ? ForgeHeader(bytes, part, before, log, dice) : ForgeRecord(bytes, part, before, dice);
+            string? rejection = part.IsHeader ? ForgeHeader(bytes, part, before, log, dice) : ForgeRecord(bytes, part, before, dice);
             part.Rewrite(bytes);
-            Judge(log, part, refusal);
+            Judge(log, part, rejection);
         }
     }
 
@@ -58,18 +58,18 @@ internal static class ForgedLogProperty
     /// <returns>Words that the rejection must contain, or null if the bytes must not be accepted as a record.</returns>
     private static string? ForgeRecord(byte[] bytes, LogPart record, LogPart before, TestDice dice)
     {
-        string? refusal = null;
+        string? rejection = null;
         int flip = dice.Chance(0.5) ? dice.Between(128, 255) : -1;
         switch (dice.Below(7))
         {
             case 0 or 1 when record.Kind == RecordKind.Entry:
                 long index = dice.OneOf(0, -1, before.After.Next + 1, before.After.Next + dice.Between(2, 9));
                 LogBytes.Put(bytes, 16, 8, index);
-                refusal = $"contains entry {index} at offset {record.Offset}, where entry {before.After.Next} was expected";
+                rejection = $"contains entry {index} at offset {record.Offset}, where entry {before.After.Next} was expected";
                 break;
             case 2:
                 LogBytes.Put(bytes, 46, 2, dice.Between(0x7F00, 0xFFFF));
-                refusal = "feature level";
+                rejection = "feature level";
                 break;
             case 3:
                 bytes[12] = (byte)dice.OneOf(0, 9, dice.Between(10, 255));
@@ -88,11 +88,11 @@ internal static class ForgedLogProperty
         }
 
         LogBytes.Seal(bytes, record.Address);
-        if (refusal is null && flip >= 0) LogBytes.Flip(bytes, flip);
-        return refusal;
+        if (rejection is null && flip >= 0) LogBytes.Flip(bytes, flip);
+        return rejection;
     }
 
-    private static void Judge(DrawnSegments log, LogPart forged, string? refusal)
+    private static void Judge(DrawnSegments log, LogPart forged, string? rejection)
     {
         using var disk = new MemoryDisk();
         List<long> sequences = [.. log.PutOn(disk).Keys.Order()];
@@ -107,12 +107,12 @@ internal static class ForgedLogProperty
         {
             replay.Run(sequences);
         }
-        catch (IOException error) when (refusal is not null || error is StorageDamagedException)
+        catch (IOException error) when (rejection is not null || error is StorageDamagedException)
         {
             outcome = error.Message;
         }
 
-        if (refusal is null ? isBelieved : !outcome.Contains(refusal, StringComparison.Ordinal))
-            throw new XunitException($"a replay meets the forged {forged}, and says '{outcome}' instead of '{refusal ?? "no record"}': {log}");
+        if (rejection is null ? isBelieved : !outcome.Contains(rejection, StringComparison.Ordinal))
+            throw new XunitException($"a replay meets the forged {forged}, and says '{outcome}' instead of '{rejection ?? "no record"}': {log}");
     }
 }

@@ -16,26 +16,26 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
     /// <param name="start">Reads the segments as a startup does, which retries without the dropped ones if they interfere.</param>
     public void Judge(List<long> sequences, Func<LogReplay> start)
     {
-        string? refusal = null;
+        string? rejection = null;
         try
         {
             replay.Run(sequences);
         }
         catch (StorageDamagedException error)
         {
-            refusal = error.Message;
+            rejection = error.Message;
         }
 
         // Corruption in a dropped segment may hide a truncation of its entries, or which of them follow each other.
         bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
         if (isReadAgain) JudgeStart(start);
-        if (isReadAgain && refusal is not null) return;
+        if (isReadAgain && rejection is not null) return;
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
         bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;
-        if (due is null ? refusal is not null : refusal?.Contains(due, StringComparison.Ordinal) != true)
-            throw new XunitException($"a replay refuses with '{refusal}', and not with '{due}'");
+        if (due is null ? rejection is not null : rejection?.Contains(due, StringComparison.Ordinal) != true)
+            throw new XunitException($"a replay refuses with '{rejection}', and not with '{due}'");
         if (due is not null) return;
         JudgeEnd();
         JudgeDamage();

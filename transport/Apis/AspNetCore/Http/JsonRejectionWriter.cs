@@ -11,7 +11,7 @@ namespace DEngine.Server.Http;
 /// Wraps the output of one connection, to add a JSON body to Kestrel's own rejections. Kestrel rejects malformed HTTP with an empty body, and has no way to
 /// supply one. Anything that it writes while no handler is running is such a rejection.
 /// </summary>
-internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes notes, Action<int> onRefusal) : PipeWriter, IDuplexPipe
+internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes notes, Action<int> onRejection) : PipeWriter, IDuplexPipe
 {
     private const string NoBody = "Content-Length: 0\r\n";
 
@@ -45,12 +45,12 @@ internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes no
     public static ConnectionDelegate Around(ConnectionDelegate next, HttpCounting counting) => async connection =>
     {
         RequestNotes notes = new();
-        JsonRejectionWriter refusals = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
+        JsonRejectionWriter rejectionWriter = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
         connection.Features.Set(notes);
-        connection.Transport = refusals;
-        connection.Features.Set(refusals);
+        connection.Transport = rejectionWriter;
+        connection.Features.Set(rejectionWriter);
         await next(connection).ConfigureAwait(false);
-        refusals.WriteRejection();
+        rejectionWriter.WriteRejection();
     };
 
     public override Memory<byte> GetMemory(int sizeHint = 0) => IsHandled ? _output.GetMemory(sizeHint) : Rejection.GetMemory(sizeHint);
@@ -98,7 +98,7 @@ internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes no
                 "505" => (ErrorCodes.InvalidRequest, "this HTTP version is not supported; use HTTP/1.1"),
                 _ => (ErrorCodes.InvalidRequest, "malformed HTTP/1.1 request: percent-encode the URL, and send one Host header and at most one Content-Length"),
             };
-            onRefusal(int.Parse(status, CultureInfo.InvariantCulture));
+            onRejection(int.Parse(status, CultureInfo.InvariantCulture));
             string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
             head = head.Replace(NoBody, $"Content-Length: {body.Length}\r\nContent-Type: {ApiResponse.Json}\r\n", StringComparison.Ordinal) + body;
         }

@@ -143,9 +143,9 @@ internal static class Routes
         {
             await handler(context).ConfigureAwait(false);
         }
-        catch (InvalidRequestException refused) when (refused.Code != ErrorCodes.UpgradeRequired)
+        catch (InvalidRequestException rejected) when (rejected.Code != ErrorCodes.UpgradeRequired)
         {
-            throw new ApiException(ApiError.Conflict(refused.Message));
+            throw new ApiException(ApiError.Conflict(rejected.Message));
         }
     });
 

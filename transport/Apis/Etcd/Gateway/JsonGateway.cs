@@ -77,8 +77,8 @@ internal sealed class JsonGateway
 
     private static string? CauseOf(Exception error) => error switch
     {
-        DEngineException refusal => refusal.Message,
-        ApiException refusal => refusal.Error.Message,
+        DEngineException rejection => rejection.Message,
+        ApiException rejection => rejection.Error.Message,
         _ => null,
     };
 

@@ -131,9 +131,9 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         {
             return await serve().ConfigureAwait(false);
         }
-        catch (DEngineException refusal) when (refusal is not (UnauthenticatedException or PermissionDeniedException))
+        catch (DEngineException rejection) when (rejection is not (UnauthenticatedException or PermissionDeniedException))
         {
-            ErrorCode code = refusal.Code switch
+            ErrorCode code = rejection.Code switch
             {
                 ErrorCodes.UnknownOutcome => ErrorCode.ConnectionTimeout,
                 ErrorCodes.NoLeader or ErrorCodes.NotReady => ErrorCode.ClusterUnavailable,
@@ -141,7 +141,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 ErrorCodes.StorageFull => ErrorCode.DiskFull,
                 _ => ErrorCode.InvalidRequest,
             };
-            return new ClientResponse { Error = code, Metadata = new() { DebugMessage = refusal.Message } };
+            return new ClientResponse { Error = code, Metadata = new() { DebugMessage = rejection.Message } };
         }
     }
 

@@ -121,10 +121,10 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
             await change(call.Client.Auth, context.CancellationToken).ConfigureAwait(false);
             return call.Header();
         }
-        catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge)
+        catch (InvalidRequestException rejection) when (rejection.Code == ErrorCodes.TooLarge)
         {
             // The size limit for users and roles has been reached. etcd's text would wrongly blame the size of the request.
-            throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, rejection.Message);
         }
     }
 }

@@ -152,10 +152,10 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             throw EtcdErrors.Of(mistake);
         }
-        catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
+        catch (InvalidRequestException rejection) when (rejection.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
         {
             // The transaction needs too much work. etcd's text would wrongly blame the size of the request.
-            throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, rejection.Message);
         }
 
         // From here on, a write has been applied. If its response cannot be built, an unknown outcome is the only error that does not imply that the write

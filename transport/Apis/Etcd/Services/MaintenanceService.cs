@@ -101,7 +101,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         {
             _ = await call.Backups.WriteSnapshotAsync(by, blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
         }
-        catch (DEngineException refusal) when (refusal is NoLeaderException or NotReadyException && call.View.Leader is null && blobs.Length == 0)
+        catch (DEngineException rejection) when (rejection is NoLeaderException or NotReadyException && call.View.Leader is null && blobs.Length == 0)
         {
             long index = await call.Backups.WriteSnapshotAsync(by, blobs, Consistency.Eventual, ending.Token).ConfigureAwait(false);
             LogSnapshotWithoutLeader(node.Log, call.View.NodeId, index);

@@ -68,7 +68,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         GrpcMethods.Handler? method = methods.Find(http.Request.Path.Value);
         http.Features.Set(context.Notes);
         context.Notes.Begin(http);
-        (context.Method, context.Refusal) = (method?.Counted ?? (IsGrpc(http) ? UnknownMethod : UnroutedHttp), TooManyRequests);
+        (context.Method, context.Rejection) = (method?.Counted ?? (IsGrpc(http) ? UnknownMethod : UnroutedHttp), TooManyRequests);
         if (context.Method.GrpcType is not (null or "unary")) node.Handle.Parts?.View.Metrics.Requests.OnStreamOpened(context.Method);
         context.Weight = Http2CallLimits.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
@@ -83,7 +83,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (method is null) return ServeOtherAsync(context);
         if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive)
             context.Stream = _owners.AddStream(context.Holder, context.Connection, http);
-        context.Refusal = NoGrpc;
+        context.Rejection = NoGrpc;
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
     }
@@ -123,7 +123,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private void Count(Slot call, RequestMethod method)
     {
-        Status status = call.Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status ?? call.Refusal;
+        Status status = call.Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status ?? call.Rejection;
 
         // An exception that a handler throws after its client has disconnected is not a failure of the node.
         if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
@@ -222,7 +222,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private static Task RejectAsync(Slot call, Status status)
     {
         HttpContext context = call.Http;
-        call.Refusal = status;
+        call.Rejection = status;
         context.Response.ContentType = ContentType;
         Write(status, context.Response.Headers);
         return Task.CompletedTask;
@@ -246,7 +246,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         public RequestMethod? Method { get; set; }
 
         /// <summary>The call's final status if it did not reach its handler.</summary>
-        public Status Refusal { get; set; }
+        public Status Rejection { get; set; }
 
         /// <summary>Counts the call for its owner. It is kept for the next call, which is likely to have the same owner.</summary>
         public CallOwners.Holder? Holder { get; set; }

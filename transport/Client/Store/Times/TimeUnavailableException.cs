@@ -16,16 +16,16 @@ public sealed class TimeUnavailableException(string message, DateTimeOffset? ear
     /// <summary>Gets the nearest time after the requested one at which the store's exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Later => later;
 
-    internal static TimeUnavailableException Of(DateTimeOffset asked, TimeResponse refusal)
+    internal static TimeUnavailableException Of(DateTimeOffset asked, TimeResponse rejection)
     {
-        string reason = refusal.Verdict switch
+        string reason = rejection.Verdict switch
         {
             TimeResultKind.Future => "that time is in the future according to the cluster's clock",
             TimeResultKind.Ambiguous => "the cluster's clock was set back, and has passed that time more than once",
             TimeResultKind.Inexact => "that time falls within a group of changes whose individual times are not recorded",
-            _ => refusal.EarlierMs == 0 ? "the cluster has no timestamps that old" : "the cluster's clock has jumped over that time more than once",
+            _ => rejection.EarlierMs == 0 ? "the cluster has no timestamps that old" : "the cluster's clock has jumped over that time more than once",
         };
-        (DateTimeOffset? before, DateTimeOffset? after) = (TimeOrNone(refusal.EarlierMs), TimeOrNone(refusal.LaterMs));
+        (DateTimeOffset? before, DateTimeOffset? after) = (TimeOrNone(rejection.EarlierMs), TimeOrNone(rejection.LaterMs));
         string advice = (before, after) switch
         {
             ({ } first, { } second) => $"The nearest available times are {TimeText.Of(first)} and {TimeText.Of(second)}.",

@@ -54,11 +54,11 @@ internal static partial class OfflineBackups
     /// </param>
     /// <param name="bump">See <see cref="RevisionBump"/>.</param>
     /// <param name="onProgress">Receives the fraction of the work that is done. It may throw to abort the restore.</param>
-    /// <exception cref="RestoreRefusedException">No node could start from the file, or the bump is out of range.</exception>
+    /// <exception cref="RestoreRejectedException">No node could start from the file, or the bump is out of range.</exception>
     public static (SnapshotContent Content, string? Warning) Restore(OfflineDirectory target, Func<string> fetch, long bump, Action<double>? onProgress = null)
     {
         using DirectoryChange change = target.BeginRestore();
-        SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, refusesUnusable: true, onProgress: onProgress);
+        SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, rejectsUnusable: true, onProgress: onProgress);
         target.DeleteScratchFolder();
         change.Commit();
         return (content, WarningOfRoom(target) ?? WarningOfPages(target));
@@ -79,17 +79,17 @@ internal static partial class OfflineBackups
         try
         {
             // Earlier releases can restore an intact backup that no node can start from, so that case only gets a warning.
-            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, refusesUnusable: false, mayMove: true), cancellationToken).ConfigureAwait(false);
+            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, rejectsUnusable: false, mayMove: true), cancellationToken).ConfigureAwait(false);
         }
-        catch (RestoreRefusedException refused)
+        catch (RestoreRejectedException rejected)
         {
-            throw refused.Cause switch
+            throw rejected.Cause switch
             {
-                RestoreRejection.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {refused.Message}"),
+                RestoreRejection.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {rejected.Message}"),
                 RestoreRejection.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
-                RestoreRejection.Unusable => new InvalidDataException(refused.Message),
-                RestoreRejection.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
-                _ => (Exception)new InvariantViolationException($"unknown rejection cause {refused.Cause}"),
+                RestoreRejection.Unusable => new InvalidDataException(rejected.Message),
+                RestoreRejection.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), rejected.Message),
+                _ => (Exception)new InvariantViolationException($"unknown rejection cause {rejected.Cause}"),
             };
         }
 
@@ -134,7 +134,7 @@ internal static partial class OfflineBackups
             FileStream backup = target.CreateScratchFile("backup");
             string note;
             using (backup) note = salvage is null ? Read() : salvage.Run(Read);
-            _ = Install(backup.Name, staged, bump: 0, services, refusesUnusable: false);
+            _ = Install(backup.Name, staged, bump: 0, services, rejectsUnusable: false);
             return note;
 
             string Read() =>
@@ -160,17 +160,17 @@ internal static partial class OfflineBackups
     /// <summary>Checks a backup, and writes it to a disk that has no files of a node. It reads the file twice.</summary>
     /// <remarks>If <c>mayMove</c> is true, the file is a temporary file on the same volume. If space is short, it is then moved instead of copied.</remarks>
     private static SnapshotContent Install(
-        string file, IDisk disk, long bump, EngineServices? services, bool refusesUnusable, bool mayMove = false, Action<double>? onProgress = null)
+        string file, IDisk disk, long bump, EngineServices? services, bool rejectsUnusable, bool mayMove = false, Action<double>? onProgress = null)
     {
         double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
-        if (content.Damage is [var flaw, ..] && (refusesUnusable || !content.Verifier.IsWhole))
+        if (content.Damage is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole))
         {
             RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRejection.Damaged : RestoreRejection.Unusable;
-            throw new RestoreRefusedException(cause, file, flaw);
+            throw new RestoreRejectedException(cause, file, flaw);
         }
 
-        if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRejection.Bump, file, refusal);
+        if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } bumpRejection) throw new RestoreRejectedException(RestoreRejection.Bump, file, bumpRejection);
         SnapshotId id = content.Verifier.Id;
         using FileStream source = ProgressFileStream.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
         if (bump != 0 || !BackupRestore.NeedsPages(source, id, disk.FreeBytes - id.Bytes, Pages))

@@ -20,7 +20,7 @@ internal enum RestoreRejection
 /// The exception that is thrown when a backup is rejected, and nothing was restored. CLI commands turn the cause into an exit code, and applications get the
 /// exception that the public API specifies for that cause.
 /// </summary>
-internal sealed class RestoreRefusedException(RestoreRejection cause, string file, string reason) : IOException(reason)
+internal sealed class RestoreRejectedException(RestoreRejection cause, string file, string reason) : IOException(reason)
 {
     public RestoreRejection Cause => cause;
 

@@ -28,7 +28,7 @@ internal sealed class SharedMemoryMarker(string memory, NodeIdentity owner) : IM
         {
             change(_path);
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        catch (Exception rejected) when (rejected is IOException or UnauthorizedAccessException)
         {
             // The directory is not available, or the marker already exists.
         }

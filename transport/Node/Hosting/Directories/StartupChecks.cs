@@ -60,13 +60,13 @@ internal static class StartupChecks
     /// release was run as root.
     /// </summary>
     /// <returns>An exception with the explanation, or null if file ownership does not explain the error.</returns>
-    public static UnusableDirectoryException? ExplainAccessDenied(string directory, UnauthorizedAccessException refusal)
+    public static UnusableDirectoryException? ExplainAccessDenied(string directory, UnauthorizedAccessException rejection)
     {
         if (FileOwner.OfProcess is not { } process) return null;
         string[] paths = [directory];
-        Cleanup.Try(() => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => refusal.Message.Contains(path, StringComparison.Ordinal))]);
+        Cleanup.Try(() => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => rejection.Message.Contains(path, StringComparison.Ordinal))]);
         return paths.LastOrDefault(path => FileOwner.Of(path) is { } owner && owner.User != process.User) is not { } foreign ? null : new(
-            $"{refusal.Message} {foreign} belongs to user {FileOwner.Of(foreign)?.User}, and the node runs as user {process.User}. Start it as that owner, or run "
-            + $"'chown -R {process.User}:{process.Group} {directory}{Path.DirectorySeparatorChar}' as root.", refusal);
+            $"{rejection.Message} {foreign} belongs to user {FileOwner.Of(foreign)?.User}, and the node runs as user {process.User}. Start it as that owner, or run "
+            + $"'chown -R {process.User}:{process.Group} {directory}{Path.DirectorySeparatorChar}' as root.", rejection);
     }
 }

@@ -9,9 +9,9 @@ internal sealed partial class DescriptorWait(ILogger log, uint node)
 
     private int _waiting;
 
-    public void Until(IOException refusal, Func<bool> tryAgain)
+    public void Until(IOException rejection, Func<bool> tryAgain)
     {
-        if (Interlocked.Increment(ref _waiting) == 1) Waits(log, node, refusal.Message);
+        if (Interlocked.Increment(ref _waiting) == 1) Waits(log, node, rejection.Message);
         try
         {
             do Thread.Sleep(Pause);

@@ -68,8 +68,8 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case MembersCommitted committed:
                 board.Set(committed.Membership);
                 break;
-            case RefusedWord refused:
-                OnRejected(refused);
+            case RefusedWord rejected:
+                OnRejected(rejected);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
                 if (_undecodable.IsDue(from, _clock.Now, out int more)) EngineLog.Undecodable(_transport, node, from.Value, reason.ToString(), more);
@@ -135,20 +135,20 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         board.Set(change.Leader, change.Term);
     }
 
-    private void OnRejected(RefusedWord refused)
+    private void OnRejected(RefusedWord rejected)
     {
-        if (!_rejected.IsDue((refused.From, refused.Word), _clock.Now, out int more)) return;
-        string word = refused.Word switch
+        if (!_rejected.IsDue((rejected.From, rejected.Word), _clock.Now, out int more)) return;
+        string word = rejected.Word switch
         {
-            ImpossibleWord.SecondLeader => $"it claims to be the leader of term {refused.Said}, but node {refused.Known} is the leader of that term",
-            ImpossibleWord.ChangedEntry => $"as the leader, it changed entry {refused.Said}, which it had already sent in the same term",
-            ImpossibleWord.UnreadableMembers => $"entry {refused.Said} should contain the cluster membership, but cannot be decoded",
-            ImpossibleWord.UnstartedRound => $"it acknowledges round {refused.Said}, but this leader has only started round {refused.Known}",
-            ImpossibleWord.UnmadeEntry => $"it claims to have received entry {refused.Said} from this leader, whose log ends at entry {refused.Known}",
-            ImpossibleWord.StolenAnswer => $"it responded to a request that was sent to node {refused.Known}",
-            _ => throw new InvariantViolationException($"unknown kind of rejection {refused.Word}"),
+            ImpossibleWord.SecondLeader => $"it claims to be the leader of term {rejected.Said}, but node {rejected.Known} is the leader of that term",
+            ImpossibleWord.ChangedEntry => $"as the leader, it changed entry {rejected.Said}, which it had already sent in the same term",
+            ImpossibleWord.UnreadableMembers => $"entry {rejected.Said} should contain the cluster membership, but cannot be decoded",
+            ImpossibleWord.UnstartedRound => $"it acknowledges round {rejected.Said}, but this leader has only started round {rejected.Known}",
+            ImpossibleWord.UnmadeEntry => $"it claims to have received entry {rejected.Said} from this leader, whose log ends at entry {rejected.Known}",
+            ImpossibleWord.StolenAnswer => $"it responded to a request that was sent to node {rejected.Known}",
+            _ => throw new InvariantViolationException($"unknown kind of rejection {rejected.Word}"),
         };
-        EngineLog.Refused(_engine, node, refused.From.Value, word, more);
+        EngineLog.Refused(_engine, node, rejected.From.Value, word, more);
     }
 
     private void OnMembership(MembershipEvent happened)
@@ -253,9 +253,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 _isSnapshotRejected = true;
                 EngineLog.SnapshotUseless(_engine, node, useless.Last.Index, problem);
                 break;
-            case SnapshotResult.Stored { IsFull: true, Snapshot: var refused } when !_isSnapshotRejected:
+            case SnapshotResult.Stored { IsFull: true, Snapshot: var rejected } when !_isSnapshotRejected:
                 _isSnapshotRejected = true;
-                EngineLog.SnapshotRefused(_engine, node, refused.Last.Index, refused.Bytes, dataDirectory);
+                EngineLog.SnapshotRefused(_engine, node, rejected.Last.Index, rejected.Bytes, dataDirectory);
                 break;
         }
     }

@@ -141,7 +141,7 @@ internal sealed class EngineStorage : IDisposable
         {
             storage?.Dispose();
             foreach (HostedMachine unused in storage is null ? machines.All : []) Quietly.Dispose(unused.Machine as IDisposable);
-            if (error is UnauthorizedAccessException refusal && StartupChecks.ExplainAccessDenied(directory, refusal) is { } explained) throw explained;
+            if (error is UnauthorizedAccessException rejection && StartupChecks.ExplainAccessDenied(directory, rejection) is { } explained) throw explained;
             throw;
         }
     }

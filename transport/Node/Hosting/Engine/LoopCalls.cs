@@ -21,10 +21,10 @@ internal sealed class LoopCalls(NodeLoop loop, AccessGate access)
     {
         try
         {
-            DEngineException? refusal = null;
-            TResult? answer = await loop.CallAsync((node, now) => by is null || (refusal = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
+            DEngineException? rejection = null;
+            TResult? answer = await loop.CallAsync((node, now) => by is null || (rejection = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
-            return refusal is null ? answer! : throw refusal;
+            return rejection is null ? answer! : throw rejection;
         }
         catch (ObjectDisposedException)
         {

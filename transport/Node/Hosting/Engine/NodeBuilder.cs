@@ -192,7 +192,7 @@ internal sealed class NodeBuilder
 
     private NodeCondition BuildCondition(EngineObserver observer, MembersLog membersLog)
     {
-        return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader, RefusalByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
+        return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader, RejectionByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
         {
             Advise = _context.Advise,
             ReplaceEmptyAfterSeconds = Options.Cluster.ReplaceEmptyAfterSeconds,
@@ -201,8 +201,8 @@ internal sealed class NodeBuilder
         };
 
         // A peer that rejects this node may be the reason why this node knows no leader.
-        string? RefusalByPeer() => Options.Cluster.InitialCluster
-            .Select(member => observer.RejectionReasonOf(member.Id) is { } refusal ? $"Node {member.Id} rejects this node: {refusal}." : null)
+        string? RejectionByPeer() => Options.Cluster.InitialCluster
+            .Select(member => observer.RejectionReasonOf(member.Id) is { } rejection ? $"Node {member.Id} rejects this node: {rejection}." : null)
             .FirstOrDefault(static text => text is not null) ?? membersLog.WhyNotJoined;
     }
 

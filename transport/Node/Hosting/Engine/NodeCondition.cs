@@ -15,7 +15,7 @@ namespace DEngine.Engine;
 /// event loop has published, so any thread may use this class, and the result reflects a recent pass.
 /// </summary>
 internal sealed class NodeCondition(
-    uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing,
+    uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> rejection, Func<string?> missing,
     Func<NodeId, bool> isConnected)
 {
     public const string Stopped = RequestErrors.Stopped;
@@ -141,7 +141,7 @@ internal sealed class NodeCondition(
     private string? OfLag => counters.Lag.Stage switch
     {
         LagStage.None or LagStage.FillsGap => null,
-        LagStage.RefusesState => StageText.OfLag(LagStage.RefusesState, counters),
+        LagStage.RejectsState => StageText.OfLag(LagStage.RejectsState, counters),
         LagStage.AwaitsLeader when WhyBehind is null =>
             $"{StageText.OfLag(LagStage.AwaitsLeader, counters)} If this persists, see the leader's log. {NeedsNoOperator}",
         var stage => $"{StageText.OfLag(stage, counters)} {(counters.Leader.Value == node ? null : WhyBehind) ?? NeedsNoOperator}",
@@ -172,7 +172,7 @@ internal sealed class NodeCondition(
             + "`dengine accept-loss`."
         : "";
 
-    private string NoLeader => refusal() is { } refused ? $"No leader is known. {refused}"
+    private string NoLeader => rejection() is { } rejected ? $"No leader is known. {rejected}"
         : (OfForming ?? OfMajority) is { } few ? $"No leader is known. {few}"
         : "No leader is known: an election is in progress, fewer than a majority of the voters are up, or too many voters report that they have lost data.";
 

@@ -89,9 +89,9 @@ internal sealed class NodeReadiness(
         {
             return new Readiness(null, condition.WhyWaiting ?? Behind());
         }
-        catch (DEngineException refused)
+        catch (DEngineException rejected)
         {
-            return new Readiness(null, refused.Message);
+            return new Readiness(null, rejected.Message);
         }
     }
 

@@ -17,9 +17,9 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
 
     public void Check(LoopCounters counters, TimeSpan now)
     {
-        (long index, long refusals) = (counters[NodeNumber.StoreQuotaRejectionIndex], counters[NodeNumber.MemoryRejections]);
-        (bool byQuota, bool byMemory) = (index > _toldIndex, refusals > _toldRejections);
-        (_toldIndex, _toldRejections) = (Math.Max(index, _toldIndex), refusals);
+        (long index, long rejections) = (counters[NodeNumber.StoreQuotaRejectionIndex], counters[NodeNumber.MemoryRejections]);
+        (bool byQuota, bool byMemory) = (index > _toldIndex, rejections > _toldRejections);
+        (_toldIndex, _toldRejections) = (Math.Max(index, _toldIndex), rejections);
         if (!(byQuota || byMemory) || now < _silentUntil) return;
         _silentUntil = now + Pause;
         if (byQuota) Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);

@@ -51,7 +51,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
     /// <summary>Returns the currently published events, or throws if this node must not serve its state.</summary>
     public async Task<EventLog> PublishedAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
-        if (service.Errors.Rejection() is { } refusal) throw refusal;
+        if (service.Errors.Rejection() is { } rejection) throw rejection;
         if (!service.Loop.Admits(ReadConsistency.Eventual)) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         return await reader.ReadPublishedAsync(machine, () => machine.Service!.Published.Events, cancellationToken).ConfigureAwait(false);
     }

@@ -166,7 +166,7 @@ internal sealed class ServiceGateway(
     private static StoreRequest RequestOf(ServiceRead read) => read switch
     {
         ServiceRead.Query query => StoreRequest.OfService(read.Service, ServiceAccess.Queries, query.Message),
-        ServiceRead.Rejection refusal => StoreRequest.OfService(read.Service, ServiceAccess.Commands, refusal.Message),
+        ServiceRead.Rejection rejection => StoreRequest.OfService(read.Service, ServiceAccess.Commands, rejection.Message),
         _ => StoreRequest.OfService(read.Service, ServiceAccess.Events, ""),
     };
 
@@ -196,7 +196,7 @@ internal sealed class ServiceGateway(
     private HostedMachine Find(string service, in RequestContext context)
     {
         // A witness has no state, whichever application it runs.
-        if (node.Metrics.IsWitness && store.Errors.Rejection() is { } refusal) throw refusal;
+        if (node.Metrics.IsWitness && store.Errors.Rejection() is { } rejection) throw rejection;
         if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
         if (context.IsRemote) throw Rejection.UnknownService(service).At(new(node.NodeId)).ToException();
         string message = $"This node has no service \"{service}\". "
@@ -212,7 +212,7 @@ internal sealed class ServiceGateway(
             answer = read switch
             {
                 ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
-                ServiceRead.Rejection refusal => await ThrowCauseAsync(context, refusal, cancellationToken).ConfigureAwait(false),
+                ServiceRead.Rejection rejection => await ThrowCauseAsync(context, rejection, cancellationToken).ConfigureAwait(false),
                 _ => new ServiceResponse.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
             };
         }
@@ -256,25 +256,25 @@ internal sealed class ServiceGateway(
 
     /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>
     /// <returns>An empty result if this node knows no cause.</returns>
-    public async Task<ServiceResponse> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection refused, CancellationToken cancellationToken)
+    public async Task<ServiceResponse> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection rejected, CancellationToken cancellationToken)
     {
-        if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
+        if (rejected.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
             // A lagging node may not know about the upgrade yet.
             _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
             if (store.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
         }
 
-        HostedMachine machine = Find(refused.Service, context);
-        var call = new ServiceCommand.Call(refused.Message, refused.HasKey ? "any" : "", refused.Json, context.IsRemote);
-        if (refused.Outcome == OperationOutcome.Malformed)
+        HostedMachine machine = Find(rejected.Service, context);
+        var call = new ServiceCommand.Call(rejected.Message, rejected.HasKey ? "any" : "", rejected.Json, context.IsRemote);
+        if (rejected.Outcome == OperationOutcome.Malformed)
         {
             ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
             if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } mistake) throw mistake.ToException();
         }
 
         DEngineException? cause = await released
-            .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
+            .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), rejected.Outcome, cancellationToken).ConfigureAwait(false);
         return cause is null ? new ServiceResponse.Result(default) : throw cause;
     }
 }

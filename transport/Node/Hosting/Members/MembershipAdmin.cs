@@ -140,8 +140,8 @@ internal sealed class MembershipAdmin(
     {
         if (!replacement.HasBegun && step.Reason == ReplacementReason.NotHeard)
         {
-            return observer.RejectionReasonOf(node) is { } refusal
-                ? new InvalidRequestException($"Node {node} rejects connections from this node: {refusal}.")
+            return observer.RejectionReasonOf(node) is { } rejection
+                ? new InvalidRequestException($"Node {node} rejects connections from this node: {rejection}.")
                 : new NotReadyException($"Node {node} has not responded. Start it on its new data directory, then retry.");
         }
 

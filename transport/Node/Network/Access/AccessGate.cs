@@ -97,11 +97,11 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public DEngineException Reject(Caller caller, Admission admission, in StoreRequest request)
     {
         RequestSummary summary = SummaryOf(request);
-        DEngineException refusal = admission.IsUnconfirmed
+        DEngineException rejection = admission.IsUnconfirmed
             ? UnconfirmedAuth.ForCaller(admission.Verdict)
             : summary.ToAccessException(admission.Verdict, caller.ClaimedName);
-        audit.OnRejection(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, refusal.Code, summary.Service);
-        return refusal;
+        audit.OnRejection(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, rejection.Code, summary.Service);
+        return rejection;
     }
 
     /// <summary>Requires the root role, for backups, membership changes and all other administration that the log does not check.</summary>
@@ -110,7 +110,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         var by = new Administrator(caller, operation, isJudgedAgain, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
         AccessState? rights = await DecidingAsync(by.HasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false);
-        if (RejectionOf(by, rights) is { } refusal) throw refusal;
+        if (RejectionOf(by, rights) is { } rejection) throw rejection;
         if (rights!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(rights)?.Name, operation);
         return by;
     }
@@ -204,8 +204,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         bool hasUsers = !isPresumed || !RootAccount.IsPresumed(State);
         Admission admission = MarkIfUnconfirmed(Admission.Of(rights, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;
-        DEngineException refusal = Reject(by.Caller, admission, request);
-        if (admission.Verdict != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return refusal;
+        DEngineException rejection = Reject(by.Caller, admission, request);
+        if (admission.Verdict != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return rejection;
         string advice =
             $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "
             + "Nothing was done. If you have neither, stop the node and work on its data directory: `dengine recover --reset-root-password` and "
@@ -213,7 +213,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (!admission.IsUnconfirmed) return new UnauthenticatedException(advice);
 
         // A caller with a token has already given a password to another node.
-        return by.Caller.HasToken ? refusal : new NotReadyException(advice);
+        return by.Caller.HasToken ? rejection : new NotReadyException(advice);
     }
 
     private async Call<bool> ConfirmAsync(CancellationToken cancellationToken)

@@ -161,10 +161,10 @@ internal sealed partial class ClientConnection
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
         if (kind == EntryKind.RegisterSession) _sequences.OnOpenSession();
         bool mayBeRepeat = !request.Bytes.IsEmpty && _sequences.OnCommand(payload.Span);
-        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal, mayBeRepeat).ConfigureAwait(false))
+        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } rejection && !await _service.Rates.IsExemptAsync(payload, rejection, mayBeRepeat).ConfigureAwait(false))
         {
             _sequences.OnRejected();
-            Reject(command, refusal);
+            Reject(command, rejection);
             return false;
         }
 

@@ -146,8 +146,8 @@ internal sealed partial class ClientConnection : IFlushable
                 if (_answers.IsClosed) return null;
                 if (Login is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
-                DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
-                if (refused != DecodeError.None) return CountUnreadable($"a request could not be read ({refused})");
+                DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
+                if (rejected != DecodeError.None) return CountUnreadable($"a request could not be read ({rejected})");
                 at += whole;
                 if (_pause is not { } pause) continue;
                 await pause.ConfigureAwait(false);
@@ -313,7 +313,7 @@ internal sealed partial class ClientConnection : IFlushable
         _answers.Wake();
     }
 
-    private void Reject(PendingCommand command, Rejection refusal) => AnswerHere(command, refusal.Status, refusal.At(Node).Encode());
+    private void Reject(PendingCommand command, Rejection rejection) => AnswerHere(command, rejection.Status, rejection.At(Node).Encode());
 
     /// <summary>
     /// Returns the reply in a form that the client can read. A rejection is still definite without its cause, so a cause that exceeds the client's frame limit

@@ -62,9 +62,9 @@ internal sealed class RequestRates(StoreService service)
     public Rejection? Count(in RequestContext context)
     {
         if (context.IsWithinRate is { Value: true }) return null;
-        Rejection? refusal = Count(context.Caller);
-        context.IsWithinRate?.Value = refusal is null;
-        return refusal;
+        Rejection? rejection = Count(context.Caller);
+        context.IsWithinRate?.Value = rejection is null;
+        return rejection;
     }
 
     /// <summary>
@@ -72,14 +72,14 @@ internal sealed class RequestRates(StoreService service)
     /// renewal, or if it has already been applied.
     /// </summary>
     /// <param name="payload">The command, preceded by its session header, which is all zeros if it has no session yet.</param>
-    /// <param name="refusal">The rejection that the command would otherwise get.</param>
+    /// <param name="rejection">The rejection that the command would otherwise get.</param>
     /// <param name="mayBeRepeat">Whether the command may be a retry. If false, the event loop need not be asked.</param>
-    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Rejection refusal, bool mayBeRepeat)
+    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Rejection rejection, bool mayBeRepeat)
     {
         if (!DiskGrowth.IsCausedBy(new UnwrappedCommand(EntryKind.Command, payload)) && !ReadsRange(payload.Span)) return true;
         try
         {
-            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRetry(payload.Span, refusal.Subject)).ConfigureAwait(false);
+            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRetry(payload.Span, rejection.Subject)).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -90,34 +90,34 @@ internal sealed class RequestRates(StoreService service)
     /// <summary>Counts a command that has no session yet, and throws if it is rejected.</summary>
     public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
     {
-        if (Count(context) is not { } refusal) return true;
-        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal, mayBeRepeat: ServiceCommand.TryFind(command.Span, out _)).ConfigureAwait(false))
-            return await RejectAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
+        if (Count(context) is not { } rejection) return true;
+        if (!await IsExemptAsync(command.Fill(0, 0, 0), rejection, mayBeRepeat: ServiceCommand.TryFind(command.Span, out _)).ConfigureAwait(false))
+            return await RejectAsync<bool>(rejection, command.Length, cancellationToken).ConfigureAwait(false);
         context.IsWithinRate?.Value = true;
         return true;
     }
 
     /// <summary>Counts a read that holds <paramref name="bytes"/> bytes, and throws if it is rejected.</summary>
     public Call<bool> DemandAsync(in RequestContext context, long bytes, CancellationToken cancellationToken) =>
-        Count(context) is { } refusal ? RejectAsync<bool>(refusal, bytes, cancellationToken) : new(true);
+        Count(context) is { } rejection ? RejectAsync<bool>(rejection, bytes, cancellationToken) : new(true);
 
     /// <summary>
     /// Throws the rejection's exception for a request that holds <paramref name="bytes"/> bytes, after a random delay unless too many of the user's requests
     /// are already delayed.
     /// </summary>
-    public async Call<T> RejectAsync<T>(Rejection refusal, long bytes, CancellationToken cancellationToken)
+    public async Call<T> RejectAsync<T>(Rejection rejection, long bytes, CancellationToken cancellationToken)
     {
-        if (!_paused.TryAdd(refusal.Subject, bytes)) throw refusal.ToException();
+        if (!_paused.TryAdd(rejection.Subject, bytes)) throw rejection.ToException();
         try
         {
             await Task.Delay(Random.Shared.Next(RejectionPauseMsMin, RejectionPauseMsMax), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            _paused.Remove(refusal.Subject, bytes);
+            _paused.Remove(rejection.Subject, bytes);
         }
 
-        throw refusal.ToException();
+        throw rejection.ToException();
     }
 
     private static bool ReadsRange(ReadOnlySpan<byte> payload) =>

@@ -43,7 +43,7 @@ internal static class RequestOutcomes
     public static RequestOutcome Of(Exception error) => error switch
     {
         DEngineException { IsConfiguredQuota: true } => RequestOutcome.Quota,
-        DEngineException refusal => OfCode(refusal.Code),
+        DEngineException rejection => OfCode(rejection.Code),
         OperationCanceledException => RequestOutcome.Cancelled,
         IOException or ObjectDisposedException => RequestOutcome.NotReady,
         _ => RequestOutcome.Internal,
@@ -100,7 +100,7 @@ internal static class RequestOutcomes
         CommandStatus.StorageFull => RejectionCodec.CauseIn(status, reply) == RejectionCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
 
         // A command that its caller may not send is reported as malformed, and the reply says why.
-        _ => OfReply(reply) is not RequestOutcome.Ok and var refusal ? refusal : RequestOutcome.InvalidRequest,
+        _ => OfReply(reply) is not RequestOutcome.Ok and var rejection ? rejection : RequestOutcome.InvalidRequest,
     };
 
     /// <summary>Returns the outcome for the reply of the store or of a service to a command that has been applied.</summary>

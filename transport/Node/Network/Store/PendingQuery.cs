@@ -89,7 +89,7 @@ internal sealed class PendingQuery<T>(
     {
         if (!service.Loop.Admits(Consistency))
         {
-            if (Consistency != ReadConsistency.Eventual && service.Errors.Rejection() is { } refusal) return Reject(refusal);
+            if (Consistency != ReadConsistency.Eventual && service.Errors.Rejection() is { } rejection) return Reject(rejection);
             if (CancellationToken.IsCancellationRequested) return Reject(new OperationCanceledException(CancellationToken));
             Span = service.StartSpan(EngineActivities.Read)?.SetTag(EngineActivities.ConsistencyTag, Consistency.ToString());
         }

@@ -114,7 +114,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         End();
         bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
-        if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(refusal: null) : service.Errors.NotApplied());
+        if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(rejection: null) : service.Errors.NotApplied());
         else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Finish(error: null);
         else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
@@ -194,15 +194,15 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     private void GiveUp()
     {
-        if (!Task.IsCompleted) Fail(ErrorOf(refusal: null));
+        if (!Task.IsCompleted) Fail(ErrorOf(rejection: null));
     }
 
-    /// <param name="refusal">The rejection, or null if the outcome is unknown.</param>
-    private Exception ErrorOf(Rejection? refusal)
+    /// <param name="rejection">The rejection, or null if the outcome is unknown.</param>
+    private Exception ErrorOf(Rejection? rejection)
     {
-        if (refusal is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);
-        Exception error = service.Errors.Of(form.Machine is { } machine ? refusal with { Machine = machine } : refusal, context.Fence, CancellationToken);
-        if (!refusal.IsStated && error is DEngineException refused) refused.UnexplainedOutcome = _outcome;
+        if (rejection is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);
+        Exception error = service.Errors.Of(form.Machine is { } machine ? rejection with { Machine = machine } : rejection, context.Fence, CancellationToken);
+        if (!rejection.IsStated && error is DEngineException rejected) rejected.UnexplainedOutcome = _outcome;
         return error;
     }
 

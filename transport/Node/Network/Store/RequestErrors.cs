@@ -6,10 +6,10 @@ namespace DEngine.Network.Service;
 
 /// <summary>Creates the errors that explain why a request has failed, based on what the node knows about itself. Thread-safe.</summary>
 /// <param name="timeout">How long a request waits for a leader.</param>
-/// <param name="whyRefused">Returns why waiting on this node does not help, or null while requests are accepted.</param>
+/// <param name="whyRejected">Returns why waiting on this node does not help, or null while requests are accepted.</param>
 /// <param name="whyNotReady">Returns why requests are kept waiting, or null if the node knows no reason.</param>
 /// <param name="leader">Returns the leader that the node knows.</param>
-internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, Func<string?> whyNotReady, Func<LeaderInfo?> leader)
+internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRejected, Func<string?> whyNotReady, Func<LeaderInfo?> leader)
 {
     public const string Stopped = "This node is stopping or has stopped.";
 
@@ -31,7 +31,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// Returns the error for a node that rejects requests, or null if it accepts them. The event loop would reject them too, but without the reason, and
     /// callers would retry until they time out.
     /// </summary>
-    public DEngineException? Rejection() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
+    public DEngineException? Rejection() => whyRejected() is { } reason ? new NotReadyException(reason) : null;
 
     public DEngineException Of(ReadStatus status) => status switch
     {
@@ -40,25 +40,25 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         _ => NotTaken("read"),
     };
 
-    /// <param name="refusal">The rejection of a write.</param>
+    /// <param name="rejection">The rejection of a write.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
     /// <param name="cancellationToken">The caller's cancellation token.</param>
-    public Exception Of(Rejection refusal, long fence, CancellationToken cancellationToken)
+    public Exception Of(Rejection rejection, long fence, CancellationToken cancellationToken)
     {
-        if (refusal.Status != CommandStatus.NoLeader) return refusal.ToException();
+        if (rejection.Status != CommandStatus.NoLeader) return rejection.ToException();
         if (cancellationToken.IsCancellationRequested)
             return new OperationCanceledException(
                 "The write was canceled before a leader accepted it. It was not applied, and will not be.", cancellationToken);
 
         // The rejection is from the last attempt. Whatever has happened to this node since then takes precedence.
-        if (fence != 0 && (refusal.IsNoLeader() || leader()?.Term != fence))
+        if (fence != 0 && (rejection.IsNoLeader() || leader()?.Term != fence))
         {
             return new NoLeaderException(
                 $"Nothing was written: this leader service was started in term {fence}, and its node is no longer the leader of that term or cannot reach a "
                 + "majority. A leader service may write only while its node is the leader. Let the service exit.", leader());
         }
 
-        return refusal.IsNoLeader() ? NotTaken("write") : Rejection() ?? refusal.ToException(leader());
+        return rejection.IsNoLeader() ? NotTaken("write") : Rejection() ?? rejection.ToException(leader());
     }
 
     /// <inheritdoc cref="Of(Protocol.Messages.Rejection, long, CancellationToken)" path="/param"/>
@@ -77,7 +77,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
 
     private DEngineException NotTaken(string what)
     {
-        if (Rejection() is { } refusal) return refusal;
+        if (Rejection() is { } rejection) return rejection;
         LeaderInfo? known = leader();
         string reason = whyNotReady() ?? $"The last known leader, node {known?.NodeId}, did not respond: fewer than a majority of the voters may be up.";
         return new NoLeaderException($"No leader accepted the {what} within {timeout.TotalSeconds:0.###} s. {reason}", known);

@@ -123,7 +123,7 @@ internal sealed class StoreService
     /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
     public Call<T> QueryInAsync<T>(
         in RequestContext context, in StoreRequest request, ResponseScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        Rates.Count(context) is { } refusal ? Rates.RejectAsync<T>(refusal, DelayedRejections.BytesOf(request), cancellationToken)
+        Rates.Count(context) is { } rejection ? Rates.RejectAsync<T>(rejection, DelayedRejections.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(
             this, context.Caller, request with { StaysLocal = context.ReadsOwnWrites && asked == ReadConsistency.Eventual },
             Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)

@@ -79,7 +79,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;
-        string? refusal = RequiresCertificate
+        string? rejection = RequiresCertificate
             ? "no client certificate was presented, but the node requires one (tls.enable_mtls); pass --cert and --key, "
                 + "or cert= and key= in a connection string"
             : null;
@@ -109,14 +109,14 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             _handshakes.Release(socket);
         }
 
-        return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Rejection = refusal };
+        return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Rejection = rejection };
 
         bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {
             if (shown is not X509Certificate2 certificate) return shown is null;
             string? problem = set.CheckRemoteCertificate(certificate, chain, errors, CertificateChecks.ClientUsage);
             isVerified = problem is null;
-            refusal = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {problem}";
+            rejection = isVerified ? null : $"the certificate \"{CertificateChecks.Show(certificate.Subject)}\" {problem}";
             return true;
         }
     }

@@ -102,22 +102,22 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             if (warning is not null) terminal.Warn(warning);
             return ExitCode.Done;
         }
-        catch (RestoreRefusedException refused)
+        catch (RestoreRejectedException rejected)
         {
-            return refused.Cause switch
+            return rejected.Cause switch
             {
-                RestoreRejection.Bump => terminal.Fail(ExitCode.UsageError, $"--bump-revision: {refused.Message}"),
+                RestoreRejection.Bump => terminal.Fail(ExitCode.UsageError, $"--bump-revision: {rejected.Message}"),
                 RestoreRejection.OfEtcd => terminal.Fail(
-                    ExitCode.No, $"{refused.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
+                    ExitCode.No, $"{rejected.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
                 RestoreRejection.Damaged or RestoreRejection.Unusable => terminal.Fail(
-                    ExitCode.No, $"{refused.File} is corrupted or unusable, so nothing was restored: {refused.Message}. "
+                    ExitCode.No, $"{rejected.File} is corrupted or unusable, so nothing was restored: {rejected.Message}. "
                         + "Run 'dengine snapshot inspect' for details"),
-                _ => throw new InvariantViolationException($"unknown rejection cause {refused.Cause}"),
+                _ => throw new InvariantViolationException($"unknown rejection cause {rejected.Cause}"),
             };
         }
-        catch (CommandFailedException refused)
+        catch (CommandFailedException rejected)
         {
-            return terminal.Fail(refused.ExitCode, refused.Message);
+            return terminal.Fail(rejected.ExitCode, rejected.Message);
         }
         catch (OperationCanceledException)
         {

@@ -53,9 +53,9 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
             using CertificateAuthority authority = Load(directory);
             return Issue(authority, name, hosts, days, parsed.GetValue(_out) ?? directory);
         }
-        catch (CommandFailedException refused)
+        catch (CommandFailedException rejected)
         {
-            return terminal.Fail(refused.ExitCode, refused.Message);
+            return terminal.Fail(rejected.ExitCode, rejected.Message);
         }
     }
 
@@ -81,18 +81,18 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         (string certificates, string key) = (Path.Combine(directory, CertificateFileWriter.Authority), Path.Combine(directory, CertificateFileWriter.AuthorityKey));
         if (File.Exists(certificates) && !File.Exists(key))
-            throw Refusal(
+            throw Rejection(
                 $"{key} is missing, and a certificate cannot be issued without the CA's private key. `dengine certs init` writes it only with --keep-ca-key");
         try
         {
             return CertificateAuthority.Load(File.ReadAllText(certificates), File.ReadAllText(key))
-                ?? throw Refusal($"{key} is not the private key of a CA certificate in {certificates}, or it is password-protected");
+                ?? throw Rejection($"{key} is not the private key of a CA certificate in {certificates}, or it is password-protected");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw Refusal($"the certificate authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
+            throw Rejection($"the certificate authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
         }
 
-        static CommandFailedException Refusal(string message) => new(ExitCode.UsageError, message);
+        static CommandFailedException Rejection(string message) => new(ExitCode.UsageError, message);
     }
 }

@@ -61,9 +61,9 @@ internal sealed class RecoverCommand(Terminal terminal)
                 return terminal.Fail(ExitCode.UsageError, $"the directory {directory} does not exist, so there is nothing to recover");
             return Recover(directory, resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null);
         }
-        catch (CommandFailedException refused)
+        catch (CommandFailedException rejected)
         {
-            return terminal.Fail(refused.ExitCode, refused.Message);
+            return terminal.Fail(rejected.ExitCode, rejected.Message);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException or InvalidRequestException)
         {

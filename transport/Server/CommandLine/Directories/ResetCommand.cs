@@ -59,9 +59,9 @@ internal sealed class ResetCommand(Terminal terminal)
                 + "if there are other voters, list them there first");
             return ExitCode.Done;
         }
-        catch (CommandFailedException refused)
+        catch (CommandFailedException rejected)
         {
-            return terminal.Fail(refused.ExitCode, refused.Message);
+            return terminal.Fail(rejected.ExitCode, rejected.Message);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

@@ -102,9 +102,9 @@ internal sealed class ImportCommand(Terminal terminal)
         {
             return terminal.Fail(incomplete.ExitCode, incomplete.Message);
         }
-        catch (RpcException refused)
+        catch (RpcException rejected)
         {
-            (int exitCode, string reason) = Explain(refused.Status);
+            (int exitCode, string reason) = Explain(rejected.Status);
             return terminal.Fail(exitCode, $"{failure}: {reason}");
         }
         catch (InvalidDataException unusable)

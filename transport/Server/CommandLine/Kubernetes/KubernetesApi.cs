@@ -104,7 +104,7 @@ internal sealed class KubernetesApi : IDisposable
         {
             return await request.ConfigureAwait(false);
         }
-        catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
+        catch (HttpRequestException rejected) when (rejected.StatusCode == HttpStatusCode.NotFound)
         {
             return null;
         }

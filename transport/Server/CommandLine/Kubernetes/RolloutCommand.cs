@@ -62,9 +62,9 @@ internal sealed class RolloutCommand(Terminal terminal)
             {
                 step = await StepAsync(api, nodes, history, parsed.GetValue(_set)!, parsed.GetValue(_state)!, cancellationToken).ConfigureAwait(false);
             }
-            catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
+            catch (HttpRequestException rejected) when (rejected.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
             {
-                return terminal.Fail(ExitCode.UsageError, refused.Message);
+                return terminal.Fail(ExitCode.UsageError, rejected.Message);
             }
             catch (Exception passing) when (passing is HttpRequestException or OperationCanceledException)
             {

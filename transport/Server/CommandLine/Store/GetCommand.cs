@@ -73,8 +73,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         if (reply.Status != HttpStatusCode.OK)
             return reply;
         EntryResponseBody entry = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.EntryResponseBody)!;
-        if (await times.FetchAsync(cluster, [entry.Revision], cancellationToken).ConfigureAwait(false) is { } refusal)
-            return refusal;
+        if (await times.FetchAsync(cluster, [entry.Revision], cancellationToken).ConfigureAwait(false) is { } rejection)
+            return rejection;
 
         Terminal.Out.Write(isJson ? times.AddTo(Encoding.UTF8.GetString(reply.Body), entry.Revision) : times.ColumnOf(entry.Revision));
         Terminal.Write(isJson ? [] : entry.ValueBytes, Environment.NewLine, keepsLines: true);
@@ -91,8 +91,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         using PagePrinter printer = new(Terminal, isJson, times);
         while (true)
         {
-            if (times is not null && await times.FetchAsync(cluster, RevisionsIn(reply.Body), cancellationToken).ConfigureAwait(false) is { } refusal)
-                return refusal;
+            if (times is not null && await times.FetchAsync(cluster, RevisionsIn(reply.Body), cancellationToken).ConfigureAwait(false) is { } rejection)
+                return rejection;
             if (printer.Print(reply.Body) is not { } last)
                 return ClusterReply.Printed;
             string after = string.Concat(last.Select(static part => $"%{part:X2}"));

@@ -74,7 +74,7 @@ public sealed class ReplacementStepTests
         ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
         n1.Admits(3, Wiped with { Address = said }, MessageKind.PreVoteRequest);
         Replacement replacement = ordered is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = ordered };
-        Assert.Equal(address is null ? Refused(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
+        Assert.Equal(address is null ? Rejected(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
         Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.FindOrDefault(N3).Address, n1.Raft.Membership.IsWitness(N3)));
     }
 
@@ -88,7 +88,7 @@ public sealed class ReplacementStepTests
         var replacement = new Replacement(N3, isListed: false);
         Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
         n1.Beat(3);
-        Assert.Equal(isDone ? Done : Refused(ReplacementReason.NotReplaced), Advance(n1, replacement));
+        Assert.Equal(isDone ? Done : Rejected(ReplacementReason.NotReplaced), Advance(n1, replacement));
     }
 
     [Theory]
@@ -108,7 +108,7 @@ public sealed class ReplacementStepTests
         var repeated = new Replacement(N3, isListed: false);
         Advance(n1, repeated);
         n1.Beat(2, 3);
-        Assert.Equal(isDone ? Done : Refused(ReplacementReason.NotReplaced), Advance(n1, repeated));
+        Assert.Equal(isDone ? Done : Rejected(ReplacementReason.NotReplaced), Advance(n1, repeated));
     }
 
     [Fact]
@@ -141,10 +141,10 @@ public sealed class ReplacementStepTests
     public void Only_a_leader_replaces_a_node_and_it_replaces_neither_itself_nor_a_stale_copy()
     {
         var n1 = new ScriptedRaft("1 2 3");
-        Assert.Equal(Refused(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));
-        Assert.Equal(Refused(ReplacementReason.IsLeader), Advance(n1.Lead(), Replacement.Of(N1, n1.Raft)));
+        Assert.Equal(Rejected(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));
+        Assert.Equal(Rejected(ReplacementReason.IsLeader), Advance(n1.Lead(), Replacement.Of(N1, n1.Raft)));
         n1.HearOfRecovery(3, RecoveryReason.Superseded);
-        Assert.Equal(Refused(ReplacementReason.WrongDirectory) with { Standing = DirectoryStanding.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
+        Assert.Equal(Rejected(ReplacementReason.WrongDirectory) with { Standing = DirectoryStanding.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
     }
 
     private static ReplacementStep Advance(ScriptedRaft n1, Replacement replacement)
@@ -158,5 +158,5 @@ public sealed class ReplacementStepTests
 
     private static ReplacementStep Waits(ReplacementReason reason) => new(ReplacementStage.Waits, reason);
 
-    private static ReplacementStep Refused(ReplacementReason reason) => new(ReplacementStage.Refused, reason);
+    private static ReplacementStep Rejected(ReplacementReason reason) => new(ReplacementStage.Refused, reason);
 }

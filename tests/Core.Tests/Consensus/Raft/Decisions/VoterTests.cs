@@ -27,13 +27,13 @@ public sealed class VoterTests
     [InlineData(5, 3, 3, Given)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
-    public void A_pre_vote_gets_the_response_that_the_vote_would_and_changes_nothing(long term, long last, uint votedFor, string? refusal)
+    public void A_pre_vote_gets_the_response_that_the_vote_would_and_changes_nothing(long term, long last, uint votedFor, string? rejection)
     {
         ScriptedRaft node = Rested(new() { Term = 5, VotedFor = votedFor });
         TimeSpan deadline = node.Raft.NextDeadline;
         node.From(2, new PreVoteRequest(term, At(2, last)));
-        Assert.Equal([new PreVoteResponse(refusal is null ? term : 5, refusal is null)], node.SentTo<object>(2));
-        Assert.Equal([new VoteAnswered(N2, term, IsPreVote: true, refusal)], node.Events);
+        Assert.Equal([new PreVoteResponse(rejection is null ? term : 5, rejection is null)], node.SentTo<object>(2));
+        Assert.Equal([new VoteAnswered(N2, term, IsPreVote: true, rejection)], node.Events);
         Assert.Equal((new HardState(5, new NodeId(votedFor)), deadline), (node.Raft.HardState, node.Raft.NextDeadline));
     }
 
@@ -44,13 +44,13 @@ public sealed class VoterTests
     [InlineData(5, 3, 3, Given)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
-    public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_rejection_does_neither(long term, long last, uint votedFor, string? refusal)
+    public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_rejection_does_neither(long term, long last, uint votedFor, string? rejection)
     {
         ScriptedRaft node = Start(new() { Term = 5, VotedFor = votedFor }).Wait(5000).From(2, new VoteRequest(term, At(2, last), false));
-        bool isGranted = refusal is null;
+        bool isGranted = rejection is null;
         Assert.Equal([new VoteResponse(Math.Max(term, 5), isGranted)], isGranted ? node.PromisedTo<object>(2) : node.SentTo<object>(2));
         Assert.Empty(isGranted ? node.Sent : node.Promised);
-        Assert.Equal(new VoteAnswered(N2, term, IsPreVote: false, refusal), node.Events[^1]);
+        Assert.Equal(new VoteAnswered(N2, term, IsPreVote: false, rejection), node.Events[^1]);
         Assert.Equal(isGranted, node.Raft.NextDeadline > node.Now);
         Assert.Equal(isGranted, node.Raft.HardState.VotedFor == N2);
     }
@@ -63,48 +63,48 @@ public sealed class VoterTests
     public void A_recovering_node_grants_neither_a_pre_vote_nor_a_vote()
     {
         ScriptedRaft node = Rested(new() { Recovery = RecoveryReason.UnsyncedLost });
-        Assert.Equal(NotCounting, Refusal(node.From(2, new PreVoteRequest(3, At(2, 3)))));
-        Assert.Equal(NotCounting, Refusal(node.From(2, new VoteRequest(3, At(2, 3), false))));
+        Assert.Equal(NotCounting, RejectionReason(node.From(2, new PreVoteRequest(3, At(2, 3)))));
+        Assert.Equal(NotCounting, RejectionReason(node.From(2, new VoteRequest(3, At(2, 3), false))));
     }
 
     [Theory]
     [InlineData(0, false, Protecting)]
     [InlineData(2, false, null)]
     [InlineData(0, true, null)]
-    public void While_a_leader_is_protected_a_vote_is_granted_only_if_it_was_already_given_or_is_for_a_transfer(uint votedFor, bool isTransfer, string? refusal) =>
-        Assert.Equal(refusal, Refusal(Start(new() { VotedFor = votedFor }).From(2, new VoteRequest(2, At(2, 3), isTransfer))));
+    public void While_a_leader_is_protected_a_vote_is_granted_only_if_it_was_already_given_or_is_for_a_transfer(uint votedFor, bool isTransfer, string? rejection) =>
+        Assert.Equal(rejection, RejectionReason(Start(new() { VotedFor = votedFor }).From(2, new VoteRequest(2, At(2, 3), isTransfer))));
 
     [Theory]
     [InlineData(999, Protecting)]
     [InlineData(1000, null)]
-    public void A_leader_is_protected_for_the_shortest_election_timeout_after_its_last_contact(int silentMs, string? refusal) =>
-        Assert.Equal(refusal, Refusal(Rested().HearLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
+    public void A_leader_is_protected_for_the_shortest_election_timeout_after_its_last_contact(int silentMs, string? rejection) =>
+        Assert.Equal(rejection, RejectionReason(Rested().HearLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
 
     [Theory]
     [InlineData("1 2 3", 2, 4999, Protecting)]
     [InlineData("1 2 3", 2, 5000, null)]
     [InlineData("1 (2)", 2, 1000, null)]
     [InlineData("1 2 3", 0, 0, null)]
-    public void After_startup_a_possible_earlier_leader_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? refusal)
+    public void After_startup_a_possible_earlier_leader_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? rejection)
     {
         ScriptedRaft node = Start(new() { Members = members, Log = [], Term = term, ProtectedMs = 5000 });
-        Assert.Equal(refusal, Refusal(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
+        Assert.Equal(rejection, RejectionReason(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
     }
 
     [Fact]
     public void No_vote_is_given_in_a_term_whose_leader_is_known() =>
-        Assert.Equal(Given, Refusal(Rested().HearLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
+        Assert.Equal(Given, RejectionReason(Rested().HearLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
 
     [Theory]
     [InlineData(1000, null)]
     [InlineData(1001, Given)]
     [InlineData(0, Given)]
-    public void A_member_grants_and_repeats_a_vote_only_if_the_request_names_its_own_directory(ulong voter, string? refusal)
+    public void A_member_grants_and_repeats_a_vote_only_if_the_request_names_its_own_directory(ulong voter, string? rejection)
     {
         ScriptedRaft node = Rested(new() { AreNamed = true });
         var request = new VoteRequest(3, At(2, 3), false, DirectoryOf(2), new NodeIdentity(voter));
-        Assert.Equal(refusal, Refusal(node.From(2, request)));
-        Assert.Equal(refusal, Refusal(node.From(2, request)));
+        Assert.Equal(rejection, RejectionReason(node.From(2, request)));
+        Assert.Equal(rejection, RejectionReason(node.From(2, request)));
     }
 
     [Fact]
@@ -112,17 +112,17 @@ public sealed class VoterTests
     {
         ScriptedRaft node = Start(RaftSetup.Forming);
         var request = new VoteRequest(1, LogPosition.Origin, false, DirectoryOf(2));
-        Assert.Null(Refusal(node.From(2, request)));
-        Assert.Equal(Given, Refusal(node.From(2, request)));
+        Assert.Null(RejectionReason(node.From(2, request)));
+        Assert.Equal(Given, RejectionReason(node.From(2, request)));
     }
 
     [Theory]
     [InlineData(0, Given)]
     [InlineData(1000, null)]
-    public void A_node_that_knows_of_a_cluster_does_not_help_to_form_another(ulong voter, string? refusal)
+    public void A_node_that_knows_of_a_cluster_does_not_help_to_form_another(ulong voter, string? rejection)
     {
         ScriptedRaft node = Start(RaftSetup.Forming).From(3, new IdentityNotice(1, new NodeIdentity(77), default, At(1, 5)));
-        Assert.Equal(refusal, Refusal(node.From(2, new PreVoteRequest(1, LogPosition.Origin, DirectoryOf(2), new NodeIdentity(voter)))));
+        Assert.Equal(rejection, RejectionReason(node.From(2, new PreVoteRequest(1, LogPosition.Origin, DirectoryOf(2), new NodeIdentity(voter)))));
     }
 
     [Theory]
@@ -182,5 +182,5 @@ public sealed class VoterTests
         Assert.Equal(Role.Follower, node.TimeOut().Raft.Role);
     }
 
-    private static string? Refusal(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteAnswered>()).Refusal;
+    private static string? RejectionReason(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteAnswered>()).Refusal;
 }

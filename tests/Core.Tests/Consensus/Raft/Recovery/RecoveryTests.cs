@@ -259,9 +259,9 @@ public sealed class RecoveryTests
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 
         // n3 may only be frozen, so its log is not given up until the admin request names it.
-        var refused = new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
-        Assert.Equal(refused, cluster[1].Raft.AcceptLoss(cluster.Now));
-        Assert.Equal(refused, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1)));
+        var rejected = new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
+        Assert.Equal(rejected, cluster[1].Raft.AcceptLoss(cluster.Now));
+        Assert.Equal(rejected, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1)));
         Rounds(cluster, 6);
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 

@@ -39,8 +39,8 @@ public sealed class SnapshotFormatTests
     [InlineData(2, 0x0703, "Install DEngine 7.3")]
     public void An_intact_header_of_another_version_or_a_newer_level_is_rejected_with_an_explanation(int version, int level, string words)
     {
-        var refused = Assert.Throws<InvalidDataException>(() => SnapshotFormat.TryReadHeader(Header(version: version, level: level), out _, out _));
-        Assert.Contains(words, refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<InvalidDataException>(() => SnapshotFormat.TryReadHeader(Header(version: version, level: level), out _, out _));
+        Assert.Contains(words, rejected.Message, StringComparison.Ordinal);
     }
 
     private static byte[] Header(string magic = "ENGSNAP1", int version = 2, int level = 1)

@@ -71,12 +71,12 @@ internal sealed class WatchSession : IAsyncDisposable
         // The client may learn that a watch has ended, and reuse its ID, before that watch has been removed from the table.
         if (_watches.TryGetValue(request.WatchId, out StreamedWatch? earlier) && earlier.HasEnded) await earlier.Delivering.ConfigureAwait(false);
         KeyRange keys = Requests.RangeOf(request.Key.IsEmpty ? LeastKey : request.Key, request.RangeEnd);
-        string? refusal = request.StartRevision < 0 ? EtcdErrors.CompactedText
+        string? rejection = request.StartRevision < 0 ? EtcdErrors.CompactedText
             : !keys.Contains(keys.Start.Span) ? "mvcc: watcher range is empty"
             : request.WatchId != 0 && _watches.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
             : await OpenAsync(keys, request).ConfigureAwait(false);
-        if (refusal is null) return;
-        await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = refusal }).ConfigureAwait(false);
+        if (rejection is null) return;
+        await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = rejection }).ConfigureAwait(false);
     }
 
     /// <returns>The reason why the watch was rejected, or null if it was created.</returns>
@@ -91,10 +91,10 @@ internal sealed class WatchSession : IAsyncDisposable
         catch (Exception error)
         {
             await watch.DisposeAsync().ConfigureAwait(false);
-            if (error is not DEngineException refusal || !StreamedWatch.EndsOneWatch(refusal)) throw;
-            if (refusal is not RevisionCompactedException) return ReasonOf(refusal);
+            if (error is not DEngineException rejection || !StreamedWatch.EndsOneWatch(rejection)) throw;
+            if (rejection is not RevisionCompactedException) return ReasonOf(rejection);
             await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = watch.Id, Created = true }).ConfigureAwait(false);
-            await SendEndAsync(watch.Id, refusal).ConfigureAwait(false);
+            await SendEndAsync(watch.Id, rejection).ConfigureAwait(false);
             if (request.WatchId == 0) _nextId++;
             return null;
         }
@@ -144,10 +144,10 @@ internal sealed class WatchSession : IAsyncDisposable
     /// Returns the cancel reason for an error. A reason is free text, so an exceeded limit can name its setting. Errors that etcd also returns here are
     /// formatted as Go prints them.
     /// </summary>
-    private string ReasonOf(DEngineException refusal)
+    private string ReasonOf(DEngineException rejection)
     {
-        if (refusal is OverloadedException or InvalidRequestException) return refusal.Message;
-        Status status = EtcdErrors.From(refusal, _node, _http).Status;
+        if (rejection is OverloadedException or InvalidRequestException) return rejection.Message;
+        Status status = EtcdErrors.From(rejection, _node, _http).Status;
         return $"rpc error: code = {status.StatusCode} desc = {status.Detail}";
     }
 

@@ -73,9 +73,9 @@ internal sealed class DirectoryArchive(string root) : IArchive
         {
             return work();
         }
-        catch (UnauthorizedAccessException refused)
+        catch (UnauthorizedAccessException rejected)
         {
-            throw new IOException(refused.Message, refused);
+            throw new IOException(rejected.Message, rejected);
         }
     }
 

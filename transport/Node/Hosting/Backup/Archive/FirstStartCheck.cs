@@ -25,7 +25,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
     /// Runs the check before startup, for a pod of the Helm chart, which exits instead of waiting. Kubernetes restarts the pod, and the chart's Job gives new
     /// values only to pods whose node is not running.
     /// </summary>
-    /// <exception cref="FirstStartRefusedException">The archive has a later state, or cannot be listed.</exception>
+    /// <exception cref="FirstStartRejectedException">The archive has a later state, or cannot be listed.</exception>
     public void ThrowIfLater(FirstStart start)
     {
         ArchiveFile? later;
@@ -35,7 +35,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new FirstStartRefusedException(
+            throw new FirstStartRejectedException(
                 "The new cluster will not start until it can list its archive (continuous backup), which may contain newer data than the cluster would "
                 + $"start with. {failure.Message.TrimEnd('.')}. Check the Helm chart's archive.to and the archive's credentials.", failure);
         }
@@ -45,7 +45,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
             ? $"To continue from that state, set the Helm chart's restore.from to the archive and restore.history to \"{later.History.Id}\"."
             : "To continue from that state, verify the archive and restore it into new volumes; "
                 + "changing the Helm chart's restore values does not affect this volume.";
-        throw new FirstStartRefusedException(
+        throw new FirstStartRejectedException(
             $"The new cluster will not start, because it would begin {Describe(start)}, but its archive contains a newer state: {Describe(later)}. "
             + $"{restore} To start without that data, set archive.leaveBehind to \"{later.History.Id}\". See docs/operating/runbook.md.");
     }

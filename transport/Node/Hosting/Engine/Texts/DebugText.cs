@@ -15,7 +15,7 @@ internal static class DebugText
         VoteAnswered vote => $"Denied {Asked(vote)}: {vote.Refusal}",
         SteppedDown { Reason: var reason } => $"Stepping down: {reason}",
         AppendRetried retry => $"Node {retry.Peer.Value} is missing entry {retry.Refused}: retrying append_entries from entry {retry.Next}",
-        CommandRefused refused => $"Rejected a write attempt ({refused.Status}); {refused.PendingWrites} writes ({refused.PendingBytes} bytes) are pending",
+        CommandRefused rejected => $"Rejected a write attempt ({rejected.Status}); {rejected.PendingWrites} writes ({rejected.PendingBytes} bytes) are pending",
         OrderAnswered { Answer.Status: OrderStatus.Done, Order: var order } => $"Membership request {order}: done",
         OrderAnswered { Answer: var answer, Order: var order } => $"Membership request {order}: {AdminRequestText.Of(order, answer)}",
         _ => null,

@@ -19,21 +19,21 @@ internal static class ReplacementText
         $"Node {self} is no longer the leader. Retry, and the new leader will resume the replacement of node {node}.";
 
     /// <summary>Returns a message that explains why the replacement was rejected, and what to do.</summary>
-    public static string Of(in ReplacementStep refused, uint self, uint node) => refused.Reason switch
+    public static string Of(in ReplacementStep rejected, uint self, uint node) => rejected.Reason switch
     {
         ReplacementReason.NotLeader => $"Node {self} is not the leader. Send the request to the leader.",
         ReplacementReason.IsLeader => $"Node {node} is the leader, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
         ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` to add it. {NewMachine}",
         ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` to add it again.",
-        ReplacementReason.Outdated => AdminRequestText.Outdated(node, refused.Level),
+        ReplacementReason.Outdated => AdminRequestText.Outdated(node, rejected.Level),
         ReplacementReason.NotReplaced => $"Node {node} is already a voter on its current data directory, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.WrongDirectory =>
-            $"Node {node} is running on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
+            $"Node {node} is running on {NameOf(rejected.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
             + "configuration, start it, and retry.",
         ReplacementReason.WouldStop =>
             $"Too few of the other voters are up: removing the old member {node} would leave the cluster without a quorum. Start them first, then retry.",
-        _ => throw new InvariantViolationException($"{refused.Reason} is not a reason for a rejection"),
+        _ => throw new InvariantViolationException($"{rejected.Reason} is not a reason for a rejection"),
     };
 
     /// <summary>Describes what the replacement is waiting for.</summary>

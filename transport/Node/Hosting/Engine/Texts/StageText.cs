@@ -32,7 +32,7 @@ internal static class StageText
             $"This node is receiving a snapshot from the leader, and has received {Share(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
         LagStage.BuildsState =>
             $"This node is loading the snapshot that it received from the leader, and has read {Share(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
-        LagStage.RefusesState => "This node cannot use the snapshot that the leader sent, and will receive it again. The node's log says why.",
+        LagStage.RejectsState => "This node cannot use the snapshot that the leader sent, and will receive it again. The node's log says why.",
         LagStage.AppliesEntries =>
             $"This node has not caught up yet: it has applied the log up to entry {counters[NodeNumber.AppliedIndex]} of {counters.Lag.TargetIndex}.",
         _ => throw new InvariantViolationException($"unknown stage {stage}"),

@@ -54,7 +54,7 @@ internal sealed class CallRunner : IHandlerRunner
             lock (_gate)
             {
                 if (_type.Queue is not { } queue) return null;
-                if (queue.FindRejected() is { } refused) return Monitor.ProblemOfRejected(refused, refused.Error!, queue.IsFull);
+                if (queue.FindRejected() is { } rejected) return Monitor.ProblemOfRejected(rejected, rejected.Error!, queue.IsFull);
                 if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
                     return Monitor.ProblemOfHung(hung.Call, _handler.Options.Concurrency);
                 return queue.FindFailing() is { } failing ? Monitor.ProblemOfFailing(failing.Call, failing.Error!.Split(':')[0]) : null;
@@ -99,7 +99,7 @@ internal sealed class CallRunner : IHandlerRunner
         lock (_gate)
         {
             TimeSpan now = _clock.Now;
-            while (queue.NextOffer(now) is { } refused) Begin(() => RecordAsync(queue, refused, refused.Error, run, giveUp), run);
+            while (queue.NextOffer(now) is { } rejected) Begin(() => RecordAsync(queue, rejected, rejected.Error, run, giveUp), run);
             while (queue.Next(now) is { } tried) Begin(() => AttemptAsync(queue, tried, run, giveUp), run);
             (TimeSpan? repeatAt, TimeSpan? offerAt) = (queue.RetryAt, queue.OfferAt);
             return (offerAt < repeatAt ? offerAt : repeatAt ?? offerAt) - now;
@@ -186,10 +186,10 @@ internal sealed class CallRunner : IHandlerRunner
     /// <param name="giveUp">Cancels the wait for the log.</param>
     private async Task RecordAsync(CallQueue queue, TriedCall tried, string? whyUnstorable, HandlerRun run, CancellationToken giveUp)
     {
-        (bool isLate, string? refusal) = !queue.IsPending(tried) ? (true, null)
+        (bool isLate, string? rejection) = !queue.IsPending(tried) ? (true, null)
             : tried.Outcome is null ? (false, whyUnstorable)
             : await SendAsync(tried, tried.Outcome, run, giveUp).ConfigureAwait(false);
-        if (refusal is null)
+        if (rejection is null)
         {
             if (isLate && !tried.MayBeRecorded) Monitor.OnLate(tried);
             lock (_gate) queue.OnEnded(tried);
@@ -197,8 +197,8 @@ internal sealed class CallRunner : IHandlerRunner
         }
 
         // A first rejection may be due to a brief overload, which needs no operator, so it is not logged.
-        if (tried.IsRejected && !run.Tenure.IsCancellationRequested) Monitor.OnRejected(tried, refusal, queue.IsFull);
-        lock (_gate) queue.OnRejected(tried, refusal, _clock.Now);
+        if (tried.IsRejected && !run.Tenure.IsCancellationRequested) Monitor.OnRejected(tried, rejection, queue.IsFull);
+        lock (_gate) queue.OnRejected(tried, rejection, _clock.Now);
     }
 
     private async Task<(bool IsLate, string? Refusal)> SendAsync(TriedCall tried, ServiceCommand.EndCall outcome, HandlerRun run, CancellationToken giveUp)

@@ -23,7 +23,7 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
     {
         Awaited,
         Confirmed,
-        Refused,
+        Rejected,
     }
 
     public TimeSpan Patience => patience;
@@ -48,10 +48,10 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
         if (answer == Answer.Awaited || (answer == Answer.Confirmed && now < _nextQuestionAt)) return null;
         (_answer, _nextQuestionAt) = (Answer.Awaited, now + interval);
         PostResult posted = ask(this);
-        if (posted != PostResult.Accepted) _answer = Answer.Refused;
+        if (posted != PostResult.Accepted) _answer = Answer.Rejected;
         return posted;
     }
 
     /// <summary>Records the result. Called on the event loop, so the result does not wait for the thread pool.</summary>
-    void IReadReceiver.OnReadResult(ReadStatus status) => _answer = status == ReadStatus.Ready ? Answer.Confirmed : Answer.Refused;
+    void IReadReceiver.OnReadResult(ReadStatus status) => _answer = status == ReadStatus.Ready ? Answer.Confirmed : Answer.Rejected;
 }

@@ -83,9 +83,9 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
             if (Task.WaitAny(work, _signal.Arrived) != 0 && Task.WaitAny([work], Patience) != 0) throw new OperationCanceledException();
             return work.GetAwaiter().GetResult();
         }
-        catch (Exception refusal) when (refusal is RestorePointException or InvalidDataException)
+        catch (Exception rejection) when (rejection is RestorePointException or InvalidDataException)
         {
-            throw new CommandFailedException(ExitCode.No, refusal.Message);
+            throw new CommandFailedException(ExitCode.No, rejection.Message);
         }
         finally
         {

@@ -108,9 +108,9 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
             using BackupArchive archive = ArchiveFactory.Open(parsed, task, scratch?.Path);
             return Run(archive, task, parsed);
         }
-        catch (CommandFailedException refused)
+        catch (CommandFailedException rejected)
         {
-            return Fail(refused.ExitCode, "failed", refused.Message);
+            return Fail(rejected.ExitCode, "failed", rejected.Message);
         }
         catch (OperationCanceledException)
         {

@@ -38,7 +38,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
         bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _lookedTerm) : job is ArchiveJob.Advance && _hasLookedForLastRuns;
         if (_rejection is null && history is { } target && !hasLooked) Look(job, target);
-        if (_rejection is { } refusal) throw new IOException(refusal);
+        if (_rejection is { } rejection) throw new IOException(rejection);
     }
 
     /// <summary>Marks the lineages in a leader's listing whose latest state this node cannot decrypt.</summary>
@@ -109,11 +109,11 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
 
     private void Reject(string missing)
     {
-        string refusal =
+        string rejection =
             $"The archive {archive.Location} is encrypted with the key {missing}, which this node does not have. The node does not write to the archive, "
             + $"because its files would be unencrypted. Set {FieldPaths.BackupKey} on this node, and restart it. "
             + $"To stop encrypting, set a new {FieldPaths.BackupTo}.";
-        if (Interlocked.Exchange(ref _rejection, refusal) is null) Refuses(log, node, refusal);
+        if (Interlocked.Exchange(ref _rejection, rejection) is null) Refuses(log, node, rejection);
     }
 
     [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]
