@@ -70,10 +70,10 @@ internal sealed class BucketServer : IDisposable
             Task delay = Task.Delay(Delay);
             var url = new Uri($"http://bench{request.Split(' ')[1]}");
             byte[]? body = url.Query.Length > 0 ? List(HttpUtility.ParseQueryString(url.Query)) : Download(url.LocalPath[Path.Length..]);
-            byte[] answer =
+            byte[] response =
                 [.. Encoding.ASCII.GetBytes($"HTTP/1.1 {(body is null ? "404 Not Found" : "200 OK")}\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"), .. body ?? []];
             await delay;
-            await client.GetStream().WriteAsync(answer);
+            await client.GetStream().WriteAsync(response);
         }
     }
 

@@ -10,8 +10,8 @@ internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedI
     {
         try
         {
-            using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
-            JsonElement root = answer.RootElement;
+            using JsonDocument response = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
+            JsonElement root = response.RootElement;
             return new NodeView(
                 Number(root, "first_index"), Number(root, "commit_index"), Number(root, "applied_index"), Number(root, "snapshot_index"),
                 root.GetProperty("role").GetString() == "leader", Number(root, "voters"), Number(root, "term"));

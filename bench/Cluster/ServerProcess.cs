@@ -11,7 +11,7 @@ internal sealed class ServerProcess : IDisposable
 
     private readonly Process _process;
     private readonly Queue<string> _output = new();
-    private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
+    private readonly Channel<string> _responses = Channel.CreateUnbounded<string>();
 
     /// <summary>Starts a <c>dengine</c> server.</summary>
     public ServerProcess(string executable, string configPath, string endpoint)
@@ -19,16 +19,16 @@ internal sealed class ServerProcess : IDisposable
     {
     }
 
-    /// <summary>Starts an arbitrary program. If <paramref name="answers"/> is true, its standard output is reserved for <see cref="AskAsync"/>.</summary>
-    public ServerProcess(ProcessStartInfo start, string endpoint, bool answers = false)
+    /// <summary>Starts an arbitrary program. If <paramref name="readsResponses"/> is true, its standard output is reserved for <see cref="AskAsync"/>.</summary>
+    public ServerProcess(ProcessStartInfo start, string endpoint, bool readsResponses = false)
     {
         Endpoint = endpoint;
         start.RedirectStandardOutput = start.RedirectStandardError = start.RedirectStandardInput = true;
         _process = new Process { StartInfo = start };
         _process.OutputDataReceived += (_, line) =>
         {
-            if (line.Data is null) _answers.Writer.TryComplete();
-            else if (answers) _answers.Writer.TryWrite(line.Data);
+            if (line.Data is null) _responses.Writer.TryComplete();
+            else if (readsResponses) _responses.Writer.TryWrite(line.Data);
             else Keep(line.Data);
         };
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
@@ -84,13 +84,13 @@ internal sealed class ServerProcess : IDisposable
     {
         ThrowIfEnded();
         await _process.StandardInput.WriteLineAsync(line.AsMemory(), cancellationToken);
-        if (!await _answers.Reader.WaitToReadAsync(cancellationToken))
+        if (!await _responses.Reader.WaitToReadAsync(cancellationToken))
         {
             await _process.WaitForExitAsync(cancellationToken);
             ThrowIfEnded();
         }
 
-        return await _answers.Reader.ReadAsync(cancellationToken);
+        return await _responses.Reader.ReadAsync(cancellationToken);
     }
 
     /// <summary>Waits for a program that exits by itself. Throws an exception with its last output lines unless its exit code is 0.</summary>

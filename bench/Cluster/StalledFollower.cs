@@ -76,7 +76,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
 
     private static async Task<long> IndexAsync(HttpClient http, string endpoint, string name, CancellationToken cancellationToken)
     {
-        using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
-        return answer.RootElement.GetProperty(name).GetInt64();
+        using JsonDocument response = JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{endpoint}/cluster"), cancellationToken));
+        return response.RootElement.GetProperty(name).GetInt64();
     }
 }

@@ -45,7 +45,7 @@ internal static class Worker
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
         start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
         if (isNode) build.SetVariables(start.Environment);
-        return new ServerProcess(start, endpoint, answers: true);
+        return new ServerProcess(start, endpoint, readsResponses: true);
     }
 
     public static async Task<WorkerReply> AskAsync(this ServerProcess worker, WorkerRequest order, CancellationToken cancellationToken)
@@ -80,9 +80,9 @@ internal static class Worker
     }
 
     /// <summary>Serves requests on the main thread. Waiting for input on the thread pool would take a thread away from the load.</summary>
-    public static int Serve(Func<WorkerRequest, WorkerReply> answer)
+    public static int Serve(Func<WorkerRequest, WorkerReply> respond)
     {
-        while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<WorkerRequest>(line)!)));
+        while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(respond(JsonSerializer.Deserialize<WorkerRequest>(line)!)));
         return 0;
     }
 

@@ -35,7 +35,7 @@ internal sealed class LibraryCluster : IDisposable
         {
             string name = $"node {node} of {system.Title()}";
             _processes.Add(system == LibrarySystem.Dqlite
-                ? new ServerProcess(new ProcessStartInfo(options.Dqlite!, [ItemsSql.Schema]), name, answers: true)
+                ? new ServerProcess(new ProcessStartInfo(options.Dqlite!, [ItemsSql.Schema]), name, readsResponses: true)
                 : Worker.Start(build, arguments, isNode: true, name));
         }
     }

@@ -61,7 +61,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         if (_isDown)
         {
             long begun = Stopwatch.GetTimestamp();
-            await UntilAnsweredAsync(leader, cancellationToken);
+            await WaitForCallsAsync(leader, cancellationToken);
             Console.WriteLine($"  the bank is back, and the calls completed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
         }
 
@@ -70,7 +70,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
 
     private async Task<string> MeasureRateAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
-        await UntilAnsweredAsync(leader, cancellationToken);
+        await WaitForCallsAsync(leader, cancellationToken);
         _isSlow = true;
         await leader.Service(Name).SendAsync(new Bill(Cursed, 1), cancellationToken);
         List<double> rates = [];
@@ -78,7 +78,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         {
             long begun = Stopwatch.GetTimestamp();
             await BillAsync(leader, CallsPerTurn, cancellationToken);
-            await UntilAnsweredAsync(leader, cancellationToken);
+            await WaitForCallsAsync(leader, cancellationToken);
             rates.Add(CallsPerTurn / Stopwatch.GetElapsedTime(begun).TotalSeconds);
         }
 
@@ -90,7 +90,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         for (int end = _made + count; _made < end; _made += CallsPerCommand) await leader.Service(Name).SendAsync(new Bill(_made, CallsPerCommand), cancellationToken);
     }
 
-    private async Task UntilAnsweredAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    private async Task WaitForCallsAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
         _isDown = false;
         for (BillingService local = leader.StateMachine<BillingService>().Local; local.State < _made;) await Task.Delay(LookPause, cancellationToken);

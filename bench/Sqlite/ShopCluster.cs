@@ -68,9 +68,9 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
     /// <summary>Waits until a node responds to a query, and returns the id of the newest order.</summary>
     public async Task<long> NewestOrderAsync(int node)
     {
-        (HttpStatusCode Status, string Body) answer = (default, "");
-        await UntilAsync(async () => (answer = await SendAsync(WebOf(node, "query"), new { sql = "SELECT coalesce(max(id), 0) FROM orders" })).Status == HttpStatusCode.OK);
-        using JsonDocument rows = JsonDocument.Parse(answer.Body);
+        (HttpStatusCode Status, string Body) response = (default, "");
+        await UntilAsync(async () => (response = await SendAsync(WebOf(node, "query"), new { sql = "SELECT coalesce(max(id), 0) FROM orders" })).Status == HttpStatusCode.OK);
+        using JsonDocument rows = JsonDocument.Parse(response.Body);
         return rows.RootElement.GetProperty("values")[0][0].GetInt64();
     }
 

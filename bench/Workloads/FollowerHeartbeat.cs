@@ -20,7 +20,7 @@ internal sealed class FollowerHeartbeat : IWorkload, INetwork, IPersistence, ISn
     private readonly Node _node;
     private TimeSpan _now;
     private long _ticket;
-    private long _answers;
+    private long _responses;
     private long _round;
 
     public FollowerHeartbeat()
@@ -35,12 +35,12 @@ internal sealed class FollowerHeartbeat : IWorkload, INetwork, IPersistence, ISn
 
     public void Run()
     {
-        long before = _answers;
+        long before = _responses;
         Beat();
-        Invariant.Holds(_answers == before + 1, "a heartbeat gets a response");
+        Invariant.Holds(_responses == before + 1, "a heartbeat gets a response");
     }
 
-    public void Send(NodeId target, ReadOnlySpan<byte> frame) => _answers++;
+    public void Send(NodeId target, ReadOnlySpan<byte> frame) => _responses++;
 
     public void Submit(PersistBatch batch) => _ticket = batch.Ticket;
 

@@ -332,7 +332,7 @@ public sealed class Applier
             return ApplyStatus.SessionExpired;
         }
 
-        if (Access.IsUnchecked(caller, command) && _sessions.Find(envelope.SessionId) is { } named) return AnswerUnchecked(named.Replies, envelope, out reply);
+        if (Access.IsUnchecked(caller, command) && _sessions.Find(envelope.SessionId) is { } named) return RespondToUnauthenticated(named.Replies, envelope, out reply);
         if (envelope.Sequence == SessionEnvelope.ClosingSequence && command.IsEmpty)
         {
             _sessions.Close(envelope.SessionId);
@@ -377,7 +377,7 @@ public sealed class Applier
     /// rejection is therefore not remembered, and applies only to this attempt. A retry of a command from before authentication was enabled gets its original
     /// reply.
     /// </summary>
-    private ApplyStatus AnswerUnchecked(RememberedReplies replies, scoped in SessionEnvelope envelope, out ReadOnlySpan<byte> reply)
+    private ApplyStatus RespondToUnauthenticated(RememberedReplies replies, scoped in SessionEnvelope envelope, out ReadOnlySpan<byte> reply)
     {
         bool mayBeRepeat = envelope.Sequence >= replies.AcknowledgedBelow && replies.Fits(envelope.Sequence);
         if (mayBeRepeat && replies.TryGet(envelope.Sequence, out CommandFingerprint first, out reply) && first == CommandFingerprint.Of(envelope.Command))

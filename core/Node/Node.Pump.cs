@@ -92,7 +92,7 @@ public sealed partial class Node
     internal void Apply(TimeSpan now)
     {
         ApplyCommitted(isStarting: false);
-        AnswerCallers(now);
+        RespondToCallers(now);
         TendParts(now);
         CheckInvariants();
     }
@@ -167,7 +167,7 @@ public sealed partial class Node
         return true;
     }
 
-    private void AnswerCallers(TimeSpan now)
+    private void RespondToCallers(TimeSpan now)
     {
         _proposed.SendResponses(now);
         Gate.AfterApplying(_raft, AppliedIndex, !_condition.MayShow, now);

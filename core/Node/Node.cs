@@ -86,7 +86,7 @@ public sealed partial class Node
     private readonly Proposer _proposer;
     private readonly ProposedWrites _proposed;
     private readonly PendingWriteTracker _ledger;
-    private readonly WriteResponder _answers;
+    private readonly WriteResponder _responder;
     private readonly RejectionCounter _rejections;
     private readonly CommandChecks _jsonChecks;
     private readonly DiskCheck _diskCheck;
@@ -218,10 +218,10 @@ public sealed partial class Node
         var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
         _rejections = new RejectionCounter(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
         _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
-        _answers = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
-        _forwarder = new Forwarder(_raft, _condition, _ledger, _answers, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
-        _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _answers, copies);
-        _proposer = new Proposer(_raft, _condition, _ledger, _answers, _proposed, copies, _options)
+        _responder = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
+        _forwarder = new Forwarder(_raft, _condition, _ledger, _responder, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
+        _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _responder, copies);
+        _proposer = new Proposer(_raft, _condition, _ledger, _responder, _proposed, copies, _options)
         {
             Checks =
             [
@@ -413,7 +413,7 @@ public sealed partial class Node
     public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
-        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } mistake) _answers.Explain(write.Target, mistake, now);
+        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } mistake) _responder.Explain(write.Target, mistake, now);
         else Route(write, now);
     }
 

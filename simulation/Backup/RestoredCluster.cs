@@ -152,7 +152,7 @@ internal sealed class RestoredCluster
     /// </summary>
     public void EndCalls()
     {
-        if (_world.Machine is not { Own.Answerers.IsEmpty: false } books) return;
+        if (_world.Machine is not { Own.Responders.IsEmpty: false } books) return;
         foreach (byte[] command in _lost)
         {
             if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RepeatChance)) _world.Nodes[leader].Call(books.CallOf(command, _random.NextUInt64()));

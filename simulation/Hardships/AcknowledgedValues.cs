@@ -40,7 +40,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
         int length = (int)new RandomStreams(plan.Seed).Of(Concern.Hardship, 1, number).Between(plan.Workload.ValueLengthMax / 2, plan.Workload.ValueLengthMax);
         var put = new OperationStep(0, number, ClientFunction.Write, $"kept/{number}") { Value = $"{number}".PadRight(length, '.') };
         ClientOperation done = Carry(put);
-        WasRejectedForSpace = done.Answer == OperationOutcome.StorageFull;
+        WasRejectedForSpace = done.Response == OperationOutcome.StorageFull;
         if (IsOk(done)) _acknowledged.Add((put.Key, put.Value, world.States.LastIndex));
         return IsOk(done);
     }

@@ -138,7 +138,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         if (life.IsStaleCopy && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
-        bool isOther = IsAnswer(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
+        bool isOther = IsResponse(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
             && !IsKnown(speaker, life.Directory);
         return isOther ? "runs on a directory other than the one that the members know" : null;
     }
@@ -146,7 +146,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation life) =>
         heard.Exists(other => other.Directory == life.Directory && !life.Continues(other));
 
-    private static bool IsAnswer(MessageKind kind) =>
+    private static bool IsResponse(MessageKind kind) =>
         kind is MessageKind.VoteResponse or MessageKind.PreVoteResponse or MessageKind.AppendAccepted or MessageKind.AppendRejected
             or MessageKind.HeartbeatResponse;
 

@@ -97,13 +97,13 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     private void JudgeChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => rotten.JudgeChunk(node.Id, chunk, bytes);
 
     /// <summary>Checks that what a node supplies to repair a gap is exactly what precedes the entry after the gap (Y5).</summary>
-    private void JudgeFill(Node node, in FillAnswer answer, ReadOnlySpan<Entry> entries)
+    private void JudgeFill(Node node, in FillAnswer response, ReadOnlySpan<Entry> entries)
     {
         _limits.OnEntries(node, entries);
-        if (entries.IsEmpty && !answer.KnowsPrevious) return;
-        LogPosition previous = entries.IsEmpty ? answer.Previous : entries[^1].Position;
-        if (checker.PreviousTermOf(answer.Anchor) is { } term && term != previous.Term)
-            throw new ViolationException($"REC {node.Id} returns {previous} as the predecessor of {answer.Anchor}, but the predecessor is of term {term}");
+        if (entries.IsEmpty && !response.KnowsPrevious) return;
+        LogPosition previous = entries.IsEmpty ? response.Previous : entries[^1].Position;
+        if (checker.PreviousTermOf(response.Anchor) is { } term && term != previous.Term)
+            throw new ViolationException($"REC {node.Id} returns {previous} as the predecessor of {response.Anchor}, but the predecessor is of term {term}");
     }
 
     private readonly struct MessageChecker(PromiseChecker owner, Node node, int position, NodeId target) : IPeerMessageHandler

@@ -21,10 +21,10 @@ internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState
     public override void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + (ulong)context.Time.Ticks;
-        byte[] answer = BitConverter.GetBytes(Current.Sum);
-        if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref answer, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
+        byte[] response = BitConverter.GetBytes(Current.Sum);
+        if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref response, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
         if (Forms.HasEmptyState && IsReset(command)) Current.Sum = 0;
-        Forms.Write(reply, answer);
+        Forms.Write(reply, response);
         context.Emit(command);
     }
 

@@ -45,7 +45,7 @@ internal sealed record MachineDefinition(Func<IStateMachine> Create, Func<Dice, 
     public TimeSpan TimeSkipMax { get; init; }
 
     /// <summary>How the simulated external system responds to each type of call, keyed by the name of its request.</summary>
-    public ImmutableDictionary<string, CallResponder> Answerers { get; init; } = ImmutableDictionary<string, CallResponder>.Empty;
+    public ImmutableDictionary<string, CallResponder> Responders { get; init; } = ImmutableDictionary<string, CallResponder>.Empty;
 
     /// <summary>Encodes a command as a single word of a scenario. JSON stays readable.</summary>
     public static string Escape(byte[] command) =>

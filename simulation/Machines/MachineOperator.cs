@@ -29,7 +29,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     /// Whether a version upgrade should wait for work to be in progress, where it is most likely to cause trouble. The operator waits briefly for a pending
     /// call or, in a service without calls, for a timer.
     /// </summary>
-    private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Answerers.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
+    private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Responders.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
 
     /// <summary>Returns the admin command to send to the leader now, or null if there is none.</summary>
     public MachineControl? Decide(SimulatedNode leader)

@@ -126,7 +126,7 @@ public sealed class MachineSimulation
             List<(object, object?)> replies = [];
             return new MachineClient((dice, service) => DrawCall(dice, service, replies), (command, reply) =>
             {
-                if (codec.Decode(command, reply) is { Failure: null } answered) replies.Add((answered.Command!, answered.Reply));
+                if (codec.Decode(command, reply) is { Failure: null } successful) replies.Add((successful.Command!, successful.Reply));
             });
         }
 
@@ -142,7 +142,7 @@ public sealed class MachineSimulation
         }
 
         ServiceStep<TState> StepOf(Applied<IStateMachine, byte[], byte[]> applied, object command, object? reply) =>
-            new(applied.Context, command, reply ?? codec.AnswerIn(applied.Kept), ((ReplicatedService<TState>)applied.State).State)
+            new(applied.Context, command, reply ?? codec.ResponseIn(applied.Kept), ((ReplicatedService<TState>)applied.State).State)
             {
                 Events = applied.StoredEvents,
                 Timers = applied.Timers,
@@ -378,7 +378,7 @@ public sealed class MachineSimulation
         CallType type = CallTypes().FirstOrDefault(type => type.Format.Type == typeof(TRequest))
             ?? throw new InvalidOperationException(
                 $"The service has no external call of type {typeof(TRequest).Name}. Register it with AddCall in the service's constructor.");
-        _own = _own with { Answerers = _own.Answerers.SetItem(type.Name, new CallResponder((dice, request) => answer(dice, (TRequest)request))) };
+        _own = _own with { Responders = _own.Responders.SetItem(type.Name, new CallResponder((dice, request) => answer(dice, (TRequest)request))) };
         return this;
     }
 
@@ -395,7 +395,7 @@ public sealed class MachineSimulation
     public void Sweep(int seeds, ulong first = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
-        CheckAnswers();
+        CheckResponders();
         Coverage = new MachineCoverage(KindOf);
         var counting = new RunOptions { OnEnd = world => Coverage.AddRun(world.Machine!.Committed, _decode) };
         for (ulong seed = first; seed - first < (ulong)seeds; seed++)
@@ -429,7 +429,7 @@ public sealed class MachineSimulation
     /// </exception>
     public void Replay(string scenario)
     {
-        CheckAnswers();
+        CheckResponders();
         using var page = new StringWriter();
         using var instances = new MachineInstances();
         ScenarioResult result = Report.Write(Parse(scenario, instances), page);
@@ -451,13 +451,13 @@ public sealed class MachineSimulation
 
     private IEnumerable<CallType> CallTypes() => _own.IsService ? ((IServiceHolder)_own.Create()).Service.Messages.All.OfType<CallType>() : [];
 
-    private void CheckAnswers()
+    private void CheckResponders()
     {
-        if (CallTypes().FirstOrDefault(type => !_own.Answerers.ContainsKey(type.Name)) is not { } unanswered) return;
-        (string request, string answer) = (unanswered.Format.Type.Name, unanswered.ReplyFormat!.Type.Name);
+        if (CallTypes().FirstOrDefault(type => !_own.Responders.ContainsKey(type.Name)) is not { } unhandled) return;
+        (string request, string response) = (unhandled.Format.Type.Name, unhandled.ReplyFormat!.Type.Name);
         throw new InvalidOperationException(
             $"No simulated response is defined for the service's external call {request}. "
-            + $"Define one with Answer<{request}, {answer}>((dice, request) => ...).");
+            + $"Define one with Answer<{request}, {response}>((dice, request) => ...).");
     }
 
     private Scenario Parse(string text, MachineInstances instances)
@@ -489,7 +489,7 @@ public sealed class MachineSimulation
 
         // Only a new cluster that runs the newest release is at the newest feature level from its first command.
         plan = plan with { IsForming = true, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
-        if (!_own.Answerers.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
+        if (!_own.Responders.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
         return plan with { Machine = MachineOwnedBy(instances), Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 

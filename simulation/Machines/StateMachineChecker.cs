@@ -199,7 +199,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
 
     /// <summary>Checks a client's response to a service call. It must be the reference replica's reply, or say that the replica has halted.</summary>
     /// <returns>The position of the entry that applied the call.</returns>
-    public LogPosition OnCallAnswered(int client, byte[] command, ReadOnlySpan<byte> reply)
+    public LogPosition OnCallResponded(int client, byte[] command, ReadOnlySpan<byte> reply)
     {
         _ = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
         bool isDeferred = own.CreateOld is not null && ServiceReply.TryRead(reply.ToArray()) is { Status: ServiceStatus.Deferred };
@@ -218,10 +218,10 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// Records that a client was told that its command was applied. The client gets the reference replica's reply, because a node with a different reply fails
     /// the run.
     /// </summary>
-    public void OnAnswered(int client, LogPosition position)
+    public void OnResponded(int client, LogPosition position)
     {
-        if (ClientOf(client) is { } answered && ReplicaOf(branches.Of(position)).LastUpTo(position.Index) is { } step)
-            answered.OnReply(step.Command, step.Reply);
+        if (ClientOf(client) is { } machineClient && ReplicaOf(branches.Of(position)).LastUpTo(position.Index) is { } step)
+            machineClient.OnReply(step.Command, step.Reply);
     }
 
     /// <summary>Returns whether a leader has a reason to reject a command or batch as invalid.</summary>

@@ -25,7 +25,7 @@ internal sealed partial class StoreModel
     public byte[] Apply(long index, ReadOnlySpan<byte> command)
     {
         if (State.Index != index) State = State with { Index = index, Events = [] };
-        if (State.HasHistory && Access.Apply(State, ref command) is { } answer) return answer;
+        if (State.HasHistory && Access.Apply(State, ref command) is { } response) return response;
         if (_level >= FeatureLevel.Fifth && QuotaCommand.TryRead(command) is { } change) return Apply(change);
         if (State.HasHistory && command is [(>= Put and <= LastOfStore) or Append or Add, ..]) CountTime();
         byte[] reply = State.HasHistory && StoreCommand.TryRead(command) is { } read ? Apply(read) : ApplySimple(index, command);

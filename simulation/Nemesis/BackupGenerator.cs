@@ -26,7 +26,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     /// Whether the service makes external calls and has only one release. Such runs take backups, because a restore is what makes a service repeat a call with
     /// another key.
     /// </summary>
-    private bool CallsOutside => plan.Machine is { Answerers.IsEmpty: false, CreateOld: null };
+    private bool CallsOutside => plan.Machine is { Responders.IsEmpty: false, CreateOld: null };
 
     public void Begin()
     {

@@ -120,8 +120,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Start when random.Chance(0.5):
                 // Replay responses to the requests of the node's previous incarnation.
-                MessageKind answer = random.Chance(0.5) ? MessageKind.ReadIndexResponse : MessageKind.ForwardedResult;
-                world.Perform(new EchoStep(node, (int)random.Between(1, Echoes.OfKindKept), (int)random.Between(1, 8), answer));
+                MessageKind response = random.Chance(0.5) ? MessageKind.ReadIndexResponse : MessageKind.ForwardedResult;
+                world.Perform(new EchoStep(node, (int)random.Between(1, Echoes.OfKindKept), (int)random.Between(1, 8), response));
                 return;
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
                 // The node's earlier entries are synced, but those that it has acknowledged since are not.

@@ -124,7 +124,7 @@ internal static class Phases
         if (leftover.Length > 0) return leftover;
         if (DiskSpaceChecker.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
-        world.CheckAnswers();
+        world.CheckResponses();
         world.Divergence.JudgeEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
         if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;

@@ -67,7 +67,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     public string? Outcome { get; set; }
 
     /// <summary>The outcome that a write received, or null if it has not received one yet.</summary>
-    public OperationOutcome? Answer { get; set; }
+    public OperationOutcome? Response { get; set; }
 
     /// <summary>The value that a read returned, or null if the key is absent.</summary>
     public string? ValueRead { get; set; }

@@ -120,10 +120,10 @@ internal sealed class LockHolder : IClientPort, IWireUser
         Step();
     }
 
-    public void OnAnswer(Request request, SimulatedWire wire, Answer answer)
+    public void OnResponse(Request request, SimulatedWire wire, NodeResponse response)
     {
-        if (request.Kind == RequestKind.Command) _router.OnResult(wire.Connection, request.Attempt, answer.Status, answer.Leader, answer.Reply, Now);
-        else if (_router.OnReadResult(wire.Connection, request.Attempt, answer.ReadStatus, Now)) OnRead(request.Attempt, answer);
+        if (request.Kind == RequestKind.Command) _router.OnResult(wire.Connection, request.Attempt, response.Status, response.Leader, response.Reply, Now);
+        else if (_router.OnReadResult(wire.Connection, request.Attempt, response.ReadStatus, Now)) OnRead(request.Attempt, response);
         Step();
     }
 
@@ -240,10 +240,10 @@ internal sealed class LockHolder : IClientPort, IWireUser
     }
 
     /// <summary>Passes the result of a read to the poller. A key is named after its lease and is put only once, so any create revision will do.</summary>
-    private void OnRead(ulong id, Answer answer)
+    private void OnRead(ulong id, NodeResponse response)
     {
         if (!_reads.Remove(id, out (string Key, KeyPoller Poller, TimeSpan SentAt) read) || read.Poller != _poller || read.Poller.IsGone) return;
-        read.Poller.OnRead(read.SentAt, answer.View.AppliedIndex, createRevision: answer.Value is null ? 0 : 1);
+        read.Poller.OnRead(read.SentAt, response.View.AppliedIndex, createRevision: response.Value is null ? 0 : 1);
         if (read.Poller.IsGone) _world.Contents.Add(Quantity.PolledDeletions);
     }
 

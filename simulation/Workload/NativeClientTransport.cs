@@ -29,7 +29,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     private readonly bool _learns;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _nextId;
-    private long _answering;
+    private long _respondingConnection;
     private Membership? _told;
     private TimeSpan? _leaderlessSince;
 
@@ -100,19 +100,19 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         ScheduleNext();
     }
 
-    public void OnAnswer(Request request, SimulatedWire wire, Answer answer)
+    public void OnResponse(Request request, SimulatedWire wire, NodeResponse response)
     {
-        NoteLeader(request, wire, answer);
+        NoteLeader(request, wire, response);
         if (request.Kind == RequestKind.Command)
         {
-            bool isRejected = answer.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
+            bool isRejected = response.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
                 or CommandStatus.SessionExpired or CommandStatus.SessionWindowExceeded;
             if (isRejected && _attempts.Remove(request.Attempt, out Asked? rejected)) rejected.Open--;
-            _router.OnResult(wire.Connection, request.Attempt, answer.Status, answer.Leader, answer.Reply, Now);
+            _router.OnResult(wire.Connection, request.Attempt, response.Status, response.Leader, response.Reply, Now);
         }
-        else if (_router.OnReadResult(wire.Connection, request.Attempt, answer.ReadStatus, Now) && _asked.Remove(request.Attempt, out Asked? asked))
+        else if (_router.OnReadResult(wire.Connection, request.Attempt, response.ReadStatus, Now) && _asked.Remove(request.Attempt, out Asked? asked))
         {
-            asked.Client.OnNativeRead(asked.Operation, answer);
+            asked.Client.OnNativeRead(asked.Operation, response);
         }
 
         ScheduleNext();
@@ -237,22 +237,22 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     /// Tracks how long the connected node has been without a leader. Only a response that involved a leader shows that the node has one. An eventual read or an
     /// attempt with an unknown outcome does not.
     /// </summary>
-    private void NoteLeader(Request request, SimulatedWire wire, Answer answer)
+    private void NoteLeader(Request request, SimulatedWire wire, NodeResponse response)
     {
-        if (_answering != wire.Connection) (_answering, _leaderlessSince) = (wire.Connection, null);
+        if (_respondingConnection != wire.Connection) (_respondingConnection, _leaderlessSince) = (wire.Connection, null);
         bool isCommand = request.Kind == RequestKind.Command;
-        if (isCommand ? answer.Status == CommandStatus.Applied : answer.ReadStatus == ReadStatus.Ready && request.Consistency != ReadConsistency.Eventual)
+        if (isCommand ? response.Status == CommandStatus.Applied : response.ReadStatus == ReadStatus.Ready && request.Consistency != ReadConsistency.Eventual)
             _leaderlessSince = null;
-        else if (isCommand ? answer.Status is CommandStatus.NoLeader or CommandStatus.Unknown : answer.ReadStatus == ReadStatus.NoLeader)
+        else if (isCommand ? response.Status is CommandStatus.NoLeader or CommandStatus.Unknown : response.ReadStatus == ReadStatus.NoLeader)
             _leaderlessSince ??= Now;
-        else if (isCommand && answer.Status is CommandStatus.SessionExpired or CommandStatus.SequenceInvalid or CommandStatus.SessionWindowExceeded)
+        else if (isCommand && response.Status is CommandStatus.SessionExpired or CommandStatus.SequenceInvalid or CommandStatus.SessionWindowExceeded)
             _leaderlessSince = null;
     }
 
     private void ForgetWire(long connection)
     {
         _wires.Remove(connection);
-        if (connection == _answering) _leaderlessSince = null;
+        if (connection == _respondingConnection) _leaderlessSince = null;
     }
 
     private void CheckLeader()

@@ -31,7 +31,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     private string Client => $"client {client}";
 
     /// <summary>Responds to a service's query immediately. Returns the rest of the operation, which for a query is the increment that carried it.</summary>
-    public OperationStep AnswerQuery(OperationStep step)
+    public OperationStep ExecuteQuery(OperationStep step)
     {
         if (!IsForService(step) || !world.Machine!.IsQuery(MachineDefinition.Unescape(step.Value))) return step;
         world.Machine.Clock.Skip(step.TimeSkip);
@@ -63,7 +63,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         {
             LogPosition position = machine.Proposals.OnAcknowledged(Client, proposal, reply);
             world.Reads.OnAcknowledged(position);
-            machine.OnAnswered(client, position);
+            machine.OnResponded(client, position);
             return nameof(HistoryEventType.Ok);
         }
 
@@ -76,7 +76,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
         if (IsCall(operation))
         {
-            LogPosition position = world.Machine!.OnCallAnswered(client, operation.Command, reply);
+            LogPosition position = world.Machine!.OnCallResponded(client, operation.Command, reply);
             world.Reads.OnAcknowledged(position);
             if (world.Branches.Of(position).At(position.Index) is { Caller: not null } state && !state.IsAdministrator(LoginIn(operation.Command)))
                 world.Contents.Add(Quantity.GrantedCalls);
@@ -96,7 +96,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
         if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
-        if (operation.Judge == CheckerKind.History) world.Histories.BeforeAnswer(client, source);
+        if (operation.Judge == CheckerKind.History) world.Histories.BeforeResponse(client, source);
         if (operation.Judge == CheckerKind.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
             // A deletion and a failed compare-and-swap both reveal the previous value, so the linearizability search must find an instant at which the key had
@@ -112,23 +112,23 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     }
 
     /// <summary>Records and checks the response to a read or scan. Returns the name of the outcome.</summary>
-    public string Answered(ClientOperation operation, Answer answer, TimeSpan now)
+    public string RecordResponse(ClientOperation operation, NodeResponse response, TimeSpan now)
     {
-        LogPosition source = answer.Branch!.PositionAt(answer.View.AppliedIndex);
+        LogPosition source = response.Branch!.PositionAt(response.View.AppliedIndex);
         switch (operation.Judge)
         {
             case CheckerKind.History:
-                _lastRead[operation.Key] = answer.Value;
-                world.Histories.BeforeAnswer(client, source);
-                world.History.Ok(client, now, HistoryValue.From(answer.Value));
+                _lastRead[operation.Key] = response.Value;
+                world.Histories.BeforeResponse(client, source);
+                world.History.Ok(client, now, HistoryValue.From(response.Value));
                 break;
             case CheckerKind.Counter:
-                _ = long.TryParse(answer.Value, CultureInfo.InvariantCulture, out long count);
+                _ = long.TryParse(response.Value, CultureInfo.InvariantCulture, out long count);
                 if (world.States.Contains(source)) world.Counters.OnRead(Client, operation.Key, CountMin(operation), count, source);
                 break;
             default:
-                if (operation.Function == ClientFunction.Scan) JudgeScan(operation.Key, answer);
-                if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, answer.Branch, answer.Root!);
+                if (operation.Function == ClientFunction.Scan) JudgeScan(operation.Key, response);
+                if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, response.Branch, response.Root!);
                 break;
         }
 
@@ -249,12 +249,12 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     /// <summary>
     /// Checks a scan. Its first page was taken when the node responded. The rest is read now from the same state, regardless of what has been written since.
     /// </summary>
-    private void JudgeScan(string prefix, Answer answer)
+    private void JudgeScan(string prefix, NodeResponse response)
     {
         _scanned.Clear();
-        _scanned.AddRange(answer.FirstPage);
-        if (answer.HasMore) answer.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
-        ReadConsistencyChecker.JudgeScan(answer.Branch!, Client, prefix, answer.View.AppliedIndex, _scanned);
+        _scanned.AddRange(response.FirstPage);
+        if (response.HasMore) response.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
+        ReadConsistencyChecker.JudgeScan(response.Branch!, Client, prefix, response.View.AppliedIndex, _scanned);
     }
 
     private static long LoginIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login;

@@ -20,21 +20,21 @@ namespace DEngine.Simulation.Workload;
 internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, int client)
 {
     private readonly RandomStreams _draws = new(plan.Seed);
-    private long _answered;
+    private long _reuseCount;
 
     /// <summary>Called when the client learns that a command of its session was applied. Sometimes reuses the command's sequence number.</summary>
-    public void OnApplied(Request request, Answer answer)
+    public void OnApplied(Request request, NodeResponse response)
     {
-        DeterministicRandom random = _draws.Of(Concern.Careless, client, ++_answered);
+        DeterministicRandom random = _draws.Of(Concern.Careless, client, ++_reuseCount);
         if (world.IsSettled || !random.Chance(plan.Workload.Careless)) return;
         if (!SessionEnvelope.TryRead(request.Payload.Span, out SessionEnvelope used) || used.Closes) return;
         ReadOnlySpan<byte> command = used.Command;
         byte[] key = Encoding.UTF8.GetBytes(WorkloadPlan.KeyOf(0));
-        if (!WorkloadCommand.TryReadReply(answer.Reply, out KeyValueReply first, out _)) return;
+        if (!WorkloadCommand.TryReadReply(response.Reply, out KeyValueReply first, out _)) return;
         LogPosition entry = world.Commands.OnApplied($"client {client}", command.ToArray(), first.Revision).PositionAt(first.Revision);
         if (random.Chance(0.7))
         {
-            string value = $"again {client}-{_answered}";
+            string value = $"again {client}-{_reuseCount}";
             command = Write(KeyValueCommand.Put(key, Encoding.UTF8.GetBytes(value)));
             world.Histories.OnRepeated(WorkloadPlan.KeyOf(0), value, entry, world.Queue.Now);
         }
@@ -46,20 +46,20 @@ internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, in
         {
             EntryKind = EntryKind.Command,
             Payload = payload,
-            FirstReply = answer.Reply,
+            FirstReply = response.Reply,
             FirstEntry = entry,
         };
         world.SendRequest((int)random.Next(plan.NodeCount), again);
     }
 
     /// <summary>Checks the response to a reused sequence number, which is usually a rejection.</summary>
-    public void OnAnswer(Request again, Answer answer)
+    public void OnResponse(Request again, NodeResponse response)
     {
-        if (answer.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;
-        if (!WorkloadCommand.TryReadReply(answer.Reply, out KeyValueReply reply, out _))
+        if (response.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;
+        if (!WorkloadCommand.TryReadReply(response.Reply, out KeyValueReply reply, out _))
             throw new ViolationException($"ANS client {client} got a reply that cannot be read for a reused sequence number");
         CommittedStates branch = world.Commands.OnApplied($"client {client}, reusing sequence number {envelope.Sequence},", envelope.Command.ToArray(), reply.Revision);
-        if (branch.Contains(again.FirstEntry) && !answer.Reply.AsSpan().SequenceEqual(again.FirstReply))
+        if (branch.Contains(again.FirstEntry) && !response.Reply.AsSpan().SequenceEqual(again.FirstReply))
         {
             throw new ViolationException(
                 $"XO client {client} reused sequence number {envelope.Sequence} for the same command, but got a different response than before");

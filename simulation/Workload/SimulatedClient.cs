@@ -180,23 +180,23 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleNext();
     }
 
-    public void OnAnswer(long number, Request request, Answer answer)
+    public void OnResponse(long number, Request request, NodeResponse response)
     {
         switch (request.Kind)
         {
             case RequestKind.Command:
-                if (answer.Status != CommandStatus.Applied) MoveOn();
-                else if (request.EntryKind == EntryKind.Command) _repeated.OnApplied(request, answer);
-                _session.OnResult(request.Attempt, answer.Status, answer.Reply, _world.Queue.Now);
+                if (response.Status != CommandStatus.Applied) MoveOn();
+                else if (request.EntryKind == EntryKind.Command) _repeated.OnApplied(request, response);
+                _session.OnResult(request.Attempt, response.Status, response.Reply, _world.Queue.Now);
                 break;
             case RequestKind.Repetition:
-                _repeated.OnAnswer(request, answer);
+                _repeated.OnResponse(request, response);
                 break;
             case RequestKind.Operation:
-                if (_current is { } operation && operation.Number == request.Attempt) OnOperationAnswer(operation, answer);
+                if (_current is { } operation && operation.Number == request.Attempt) OnOperationResponse(operation, response);
                 break;
             case RequestKind.Read or RequestKind.Scan:
-                if (_current is { } read && read.RequestNumber == number) OnReadAnswer(read, answer);
+                if (_current is { } read && read.RequestNumber == number) OnReadResponse(read, response);
                 break;
             default:
                 throw new InvalidOperationException($"unknown request {request.Kind}");
@@ -214,11 +214,11 @@ internal sealed class SimulatedClient : ISessionPort
     }
 
     /// <summary>Completes a read that received a response over a connection.</summary>
-    public void OnNativeRead(ClientOperation operation, Answer answer)
+    public void OnNativeRead(ClientOperation operation, NodeResponse response)
     {
         Expect(operation);
-        operation.ValueRead = answer.Value;
-        Finish(_book.Answered(operation, answer, _world.Queue.Now), succeeded: true);
+        operation.ValueRead = response.Value;
+        Finish(_book.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
         ScheduleNext();
     }
 
@@ -296,7 +296,7 @@ internal sealed class SimulatedClient : ISessionPort
         // A shrunk scenario may contain operations of the liveness phase, and its own liveness phase must not reuse their numbers.
         if (step.Number > FirstOwed) _drawn = Math.Max(_drawn, step.Number);
         _routing = _draws.Of(Concern.Routing, Index, step.Number);
-        var operation = new ClientOperation(_book.AnswerQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
+        var operation = new ClientOperation(_book.ExecuteQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;
         else if (step.FromFollower || _routing.Chance(0.3)) MoveOn();
@@ -369,12 +369,12 @@ internal sealed class SimulatedClient : ISessionPort
     }
 
     /// <summary>Handles a response as the CLI does. A rejection that guarantees that nothing was done is retried for as long as there is time.</summary>
-    private void OnOperationAnswer(ClientOperation operation, Answer answer)
+    private void OnOperationResponse(ClientOperation operation, NodeResponse response)
     {
         TimeSpan now = _world.Queue.Now;
-        bool isRejected = answer.Outcome is OperationOutcome.NoLeader or OperationOutcome.Overloaded;
+        bool isRejected = response.Outcome is OperationOutcome.NoLeader or OperationOutcome.Overloaded;
         TryStep step = operation.Tries!.After(isRejected ? TryEnd.Refused : TryEnd.Answered);
-        if (step == TryStep.Done || !operation.Tries.MayBegin(now)) Complete(operation, answer.Outcome, answer.Reply);
+        if (step == TryStep.Done || !operation.Tries.MayBegin(now)) Complete(operation, response.Outcome, response.Reply);
         else operation.RetryAt = step == TryStep.Again ? now : now + _plan.Node.OwnSession.RetryInterval;
     }
 
@@ -386,12 +386,12 @@ internal sealed class SimulatedClient : ISessionPort
         operation.RequestNumber = _world.SendRequest(_endpoint, request);
     }
 
-    private void OnReadAnswer(ClientOperation operation, Answer answer)
+    private void OnReadResponse(ClientOperation operation, NodeResponse response)
     {
-        if (answer.ReadStatus == ReadStatus.Ready)
+        if (response.ReadStatus == ReadStatus.Ready)
         {
-            operation.ValueRead = answer.Value;
-            Finish(_book.Answered(operation, answer, _world.Queue.Now), succeeded: true);
+            operation.ValueRead = response.Value;
+            Finish(_book.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
             return;
         }
 
@@ -403,7 +403,7 @@ internal sealed class SimulatedClient : ISessionPort
     private void Complete(ClientOperation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         TimeSpan now = _world.Queue.Now;
-        operation.Answer = outcome;
+        operation.Response = outcome;
         if (RejectionCodec.Read(outcome, reply) is { Cause: RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull })
         {
             MemoryChecker.OnRejected(operation.Command);

@@ -63,7 +63,7 @@ internal sealed record Request(int Client, RequestKind Kind)
 }
 
 /// <summary>A node's response to a client.</summary>
-internal sealed record Answer
+internal sealed record NodeResponse
 {
     public CommandStatus Status { get; init; }
 

@@ -164,8 +164,8 @@ internal sealed partial class SimulatedWorld
             case EventKind.SnapshotScrub:
                 node.OnSnapshotScrub();
                 break;
-            case EventKind.ArchiveAnswers:
-                node.OnArchiveAnswer(Archive!.Take(happened.Number));
+            case EventKind.ArchiveResponds:
+                node.OnArchiveResponse(Archive!.Take(happened.Number));
                 break;
             case EventKind.Wake:
                 node.OnWake();
@@ -179,7 +179,7 @@ internal sealed partial class SimulatedWorld
             case EventKind.RequestArrives when _requests[happened.Number] is { Wire: > 0 and var wire } && !Wires.Delivers(wire):
                 break;
             case EventKind.RequestArrives:
-                _unanswered.Add(happened.Number, (node.Position, node.Life, Queue.Now));
+                _pending.Add(happened.Number, (node.Position, node.Life, Queue.Now));
                 if (_requests[happened.Number] is { Kind: RequestKind.Command or RequestKind.Repetition } attempt)
                     Commands.Rejections.OnAttempt(happened.Number, attempt.Client, attempt.Payload.Span);
                 node.OnRequest(happened.Number, _requests[happened.Number]);
@@ -193,11 +193,11 @@ internal sealed partial class SimulatedWorld
     {
         switch (happened.Kind)
         {
-            case EventKind.AnswerArrives:
-                _answers.Remove(happened.Number, out Answer? answer);
+            case EventKind.ResponseArrives:
+                _responses.Remove(happened.Number, out NodeResponse? response);
                 _requests.Remove(happened.Number, out Request? request);
-                if (request!.Wire > 0) Wires.OnAnswer(request, answer!);
-                else _clients[request.Client].OnAnswer(happened.Number, request, answer!);
+                if (request!.Wire > 0) Wires.OnResponse(request, response!);
+                else _clients[request.Client].OnResponse(happened.Number, request, response!);
                 break;
             case EventKind.OperatorAsks:
                 Operator.OnAsks((int)happened.Number, happened.From);

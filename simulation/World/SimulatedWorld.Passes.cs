@@ -71,10 +71,10 @@ internal sealed partial class SimulatedWorld
         Reads.JudgeFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, source);
         int process = OperationTrack.OfThreads - node.Position;
         History.InvokeRead(process, read.Key, Queue.Now);
-        Histories.BeforeAnswer(process, source);
+        Histories.BeforeResponse(process, source);
         History.Ok(process, Queue.Now, HistoryValue.From(node.ValueOf(read.Key)));
     }
 
     private static bool MayHappenDuringPass(in SimulationEvent next) =>
-        next is { IsDecision: false, Node: >= 0 } or { Kind: EventKind.AnswerArrives or EventKind.ClientWake };
+        next is { IsDecision: false, Node: >= 0 } or { Kind: EventKind.ResponseArrives or EventKind.ClientWake };
 }

@@ -39,8 +39,8 @@ internal sealed partial class SimulatedWorld
     private readonly SimulatedClient[] _clients;
     private readonly INemesis _nemesis;
     private readonly Dictionary<long, Request> _requests = [];
-    private readonly Dictionary<long, Answer> _answers = [];
-    private readonly Dictionary<long, (int Node, int Life, TimeSpan Since)> _unanswered = [];
+    private readonly Dictionary<long, NodeResponse> _responses = [];
+    private readonly Dictionary<long, (int Node, int Life, TimeSpan Since)> _pending = [];
     private TraceHash _trace;
     private long _nextRequest;
     private long _events;
@@ -232,7 +232,7 @@ internal sealed partial class SimulatedWorld
     public Request RequestOf(long number) => _requests[number];
 
     /// <summary>Returns the time at which an unanswered request reached its node.</summary>
-    public TimeSpan AskedAt(long number) => _unanswered[number].Since;
+    public TimeSpan AskedAt(long number) => _pending[number].Since;
 
     /// <summary>Starts all nodes.</summary>
     /// <param name="but">The positions of the nodes that are not started automatically.</param>
@@ -292,9 +292,9 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Returns whether a request that reached the given incarnation of a node is still unanswered.</summary>
-    public bool HasUnanswered(int position, int life)
+    public bool HasPendingRequest(int position, int life)
     {
-        foreach ((int node, int asked, _) in _unanswered.Values)
+        foreach ((int node, int asked, _) in _pending.Values)
         {
             if (node == position && asked == life) return true;
         }
@@ -306,7 +306,7 @@ internal sealed partial class SimulatedWorld
     /// Checks that every node without a lasting fault has responded to the requests that it received since its last restart, and has stopped if it was asked
     /// to. Also checks that no member is still out of space for its log. Call it when the cluster has settled.
     /// </summary>
-    public void CheckAnswers()
+    public void CheckResponses()
     {
         foreach (SimulatedNode node in _nodes)
         {
@@ -319,7 +319,7 @@ internal sealed partial class SimulatedWorld
                 throw new ViolationException($"ROOM {node.Id} has no space for its log, and has not freed any: {node.Disk.UsedBytes} bytes are used");
         }
 
-        foreach ((long number, (int position, int life, _)) in _unanswered.OrderBy(asked => asked.Key))
+        foreach ((long number, (int position, int life, _)) in _pending.OrderBy(asked => asked.Key))
         {
             SimulatedNode node = _nodes[position];
             if (node.Aftermath == Aftermath.Whole && node.Life == life)
@@ -345,30 +345,30 @@ internal sealed partial class SimulatedWorld
         return number;
     }
 
-    public void Answer(SimulatedNode node, long number, Answer answer)
+    public void Respond(SimulatedNode node, long number, NodeResponse response)
     {
         // No client sent this request.
         if (!_requests.TryGetValue(number, out Request? request)) return;
-        _unanswered.Remove(number);
-        _trace.Add(answer);
-        Commands.Rejections.OnAnswered(number, answer.Status);
+        _pending.Remove(number);
+        _trace.Add(response);
+        Commands.Rejections.OnResponded(number, response.Status);
 
         // A request may get only one response. This detects a node that responds twice.
-        if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} got two responses");
+        if (!_responses.TryAdd(number, response)) throw new ViolationException($"ANS request {number} of client {request.Client} got two responses");
         if (request.Wire > 0)
         {
-            if (Wires.ArrivalOfAnswer(request.Wire) is { } arrival) Queue.At(arrival, new SimulationEvent(EventKind.AnswerArrives, Number: number));
+            if (Wires.ResponseArrivalTime(request.Wire) is { } arrival) Queue.At(arrival, new SimulationEvent(EventKind.ResponseArrives, Number: number));
             return;
         }
 
         if (Network.Carry(node.Position, _plan.NodeCount + request.Client) is { } delay)
-            Queue.After(delay, new SimulationEvent(EventKind.AnswerArrives, Number: number));
+            Queue.After(delay, new SimulationEvent(EventKind.ResponseArrives, Number: number));
     }
 
     public MachineOperator? OperatorOf(string machine) => MachineOperators.FirstOrDefault(each => each.MachineName == machine);
 
     /// <summary>Records that a response was lost in transit.</summary>
-    public void LoseAnswer(long number) => _unanswered.Remove(number);
+    public void LoseResponse(long number) => _pending.Remove(number);
 
     public void OnMoment(SimulatedNode node, Moment moment) => _nemesis.OnMoment(moment, node.Position);
 

@@ -27,7 +27,7 @@ internal enum EventKind : byte
     RequestArrives,
 
     /// <summary>A node's response arrives at a client. <c>Number</c> is the request.</summary>
-    AnswerArrives,
+    ResponseArrives,
 
     /// <summary>Client <c>Number</c> asked to be called at this time.</summary>
     ClientWake,
@@ -87,7 +87,7 @@ internal enum EventKind : byte
     ArchiveWorks,
 
     /// <summary><c>Node</c> receives the result of archive job <c>Number</c>.</summary>
-    ArchiveAnswers,
+    ArchiveResponds,
 
     /// <summary>A decision that selects the next fault.</summary>
     Fault,

@@ -31,10 +31,10 @@ internal struct TraceHash
         if (happened.Frame is { Bytes: var bytes }) Add(((ulong)bytes.Length << 32) | Crc32C.Compute(bytes));
     }
 
-    public void Add(Answer answer)
+    public void Add(NodeResponse response)
     {
-        Add(((ulong)answer.Status << 48) | ((ulong)answer.Outcome << 40) | ((ulong)answer.ReadStatus << 32) | Crc32C.Compute(answer.Reply));
-        Add(Crc32C.Compute(MemoryMarshal.AsBytes(answer.Value.AsSpan())));
-        foreach (KeyValueRecord record in answer.FirstPage) Add(record.Digest());
+        Add(((ulong)response.Status << 48) | ((ulong)response.Outcome << 40) | ((ulong)response.ReadStatus << 32) | Crc32C.Compute(response.Reply));
+        Add(Crc32C.Compute(MemoryMarshal.AsBytes(response.Value.AsSpan())));
+        foreach (KeyValueRecord record in response.FirstPage) Add(record.Digest());
     }
 }

@@ -90,10 +90,10 @@ internal sealed class DirectoryLock : IDisposable
     private static SafeFileHandle? TakeDirectory(string directory)
     {
         SafeFileHandle handle = UnixLock.OpenToRead(directory, out _);
-        LockResult answer = handle.IsInvalid ? LockResult.Rejected : UnixLock.TryTake(handle, isShared: false);
-        if (answer == LockResult.Taken) return handle;
+        LockResult lockResult = handle.IsInvalid ? LockResult.Rejected : UnixLock.TryTake(handle, isShared: false);
+        if (lockResult == LockResult.Taken) return handle;
         handle.Dispose();
-        return answer == LockResult.Held ? throw InUse(directory, "its lock", cause: null) : null;
+        return lockResult == LockResult.Held ? throw InUse(directory, "its lock", cause: null) : null;
     }
 
     /// <summary>Returns true if only the lock file has been deleted: the directory at this path is still locked, presumably by this process.</summary>

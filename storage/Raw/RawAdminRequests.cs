@@ -46,7 +46,7 @@ internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
     {
         foreach ((RawRequest request, PendingOrder order) in _orders)
         {
-            if (order.Result is var (answer, mayHaveActed)) End(request, answer.Status == OrderStatus.Done, mayHaveActed, answer.Status);
+            if (order.Result is var (response, mayHaveActed)) End(request, response.Status == OrderStatus.Done, mayHaveActed, response.Status);
         }
 
         _orders.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);

@@ -51,7 +51,7 @@ public static class StateMachineConformance
         new("An entry that is not for the state machine may be published without a command", PublishesNothing),
         new("A command's bytes are not kept, and a reply is added behind what the writer holds", StatesDifferWhenCommandsDo),
         new("A command that makes no sense is answered and changes nothing", RejectsMalformed),
-        new("Cut and mutilated commands are answered without an exception, alike on every replica", AnswersAnything),
+        new("Cut and mutilated commands are answered without an exception, alike on every replica", RepliesToAnyCommand),
         new("Readers see nothing before it is published", ReadersSeeWhatIsPublished),
         new("Equal states give the same snapshot, piece by piece", SnapshotsAreEqual),
         new("A capture holds the state that was published last, not what is applied already", CapturesThePublished),
@@ -145,7 +145,7 @@ public static class StateMachineConformance
         }
     }
 
-    private static void AnswersAnything(StateMachineFixture fixture)
+    private static void RepliesToAnyCommand(StateMachineFixture fixture)
     {
         using MachineUnderTest one = New(fixture).Run(50);
         using MachineUnderTest other = New(fixture).Run(50);

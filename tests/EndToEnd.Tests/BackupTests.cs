@@ -159,28 +159,28 @@ public sealed class BackupTests : IDisposable
     private static async Task EveryoneHasTheSameAsync(RealCluster cluster)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
-        string answers = "";
+        string responses = "";
         while (DateTime.UtcNow < deadline)
         {
             foreach (string address in cluster.Addresses)
             {
                 Session session = await Session.Run("cluster", "--json", "--endpoints", address);
-                answers = session.Out;
+                responses = session.Out;
                 if (session.ExitCode != 0) continue;
-                JsonElement answer = JsonDocument.Parse(session.Out).RootElement;
-                JsonElement[] members = [.. answer.GetProperty("members").EnumerateArray()];
-                long applied = answer.GetProperty("applied_index").GetInt64();
-                bool isCompared = answer.GetProperty("confirmed_digest_index").GetInt64() == applied
+                JsonElement response = JsonDocument.Parse(session.Out).RootElement;
+                JsonElement[] members = [.. response.GetProperty("members").EnumerateArray()];
+                long applied = response.GetProperty("applied_index").GetInt64();
+                bool isCompared = response.GetProperty("confirmed_digest_index").GetInt64() == applied
                     && members.All(member => member.GetProperty("digest_index") is { ValueKind: JsonValueKind.Number } index && index.GetInt64() == applied);
                 if (!isCompared) continue;
                 Assert.Single(members.Select(member => member.GetProperty("digest").GetString()).Distinct());
-                Assert.Equal(0, answer.GetProperty("doubt_index").GetInt64());
+                Assert.Equal(0, response.GetProperty("doubt_index").GetInt64());
                 return;
             }
 
             await Task.Delay(100);
         }
 
-        Assert.Fail($"No node has compared itself with all others: {answers}");
+        Assert.Fail($"No node has compared itself with all others: {responses}");
     }
 }

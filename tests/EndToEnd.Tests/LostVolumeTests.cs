@@ -55,8 +55,8 @@ public sealed class LostVolumeTests
     {
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{address}/readyz"));
-            return answer.StatusCode == HttpStatusCode.OK;
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{address}/readyz"));
+            return response.StatusCode == HttpStatusCode.OK;
         }
         catch (HttpRequestException)
         {

@@ -28,7 +28,7 @@ public class Intercepted : DispatchProxy
     }
 
     /// <summary>Creates a client whose first transaction is applied, but whose response is lost.</summary>
-    public static IKeyValueClient LosingAnAnswer(IKeyValueClient inner) => Before(inner, nameof(inner.CommitAsync), async arguments =>
+    public static IKeyValueClient LosingOneResponse(IKeyValueClient inner) => Before(inner, nameof(inner.CommitAsync), async arguments =>
     {
         await inner.CommitAsync((Txn)arguments[0]!);
         throw new UnknownOutcomeException("The answer was lost.");

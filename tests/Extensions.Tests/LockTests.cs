@@ -124,7 +124,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     [Fact]
     public async Task A_lost_response_does_not_make_a_caller_wait_for_itself()
     {
-        await using Handle? held = await new DEngineLockProvider(Intercepted.LosingAnAnswer(Remote), Prefix).TryAcquireLockAsync("l");
+        await using Handle? held = await new DEngineLockProvider(Intercepted.LosingOneResponse(Remote), Prefix).TryAcquireLockAsync("l");
         Assert.NotNull(held);
     }
 

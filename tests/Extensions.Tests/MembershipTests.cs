@@ -101,7 +101,7 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
     public async Task A_silo_waits_for_a_leader_and_does_not_mistake_a_lost_response_for_a_rejection()
     {
         IKeyValueClient store = Intercepted.Before(Remote, nameof(Remote.GetRangeAsync), _ => throw new NoLeaderException("away"));
-        IMembershipTable table = TableOf(Intercepted.LosingAnAnswer(store));
+        IMembershipTable table = TableOf(Intercepted.LosingOneResponse(store));
         await table.InitializeMembershipTableAsync(true, default);
         await Assert.ThrowsAsync<UnknownOutcomeException>(async () => await table.InsertRowAsync(Silo(1), (await ReadAsync()).Version.Next(), default));
     }

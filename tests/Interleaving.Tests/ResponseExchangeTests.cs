@@ -12,14 +12,14 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
     [Fact]
     public void Each_response_is_sent_once_and_intact() => Interleavings.TryAll(output, "the loop and who writes answers", () =>
     {
-        ResponseExchange<object, ExploredThreads> answers = New();
+        ResponseExchange<object, ExploredThreads> responses = New();
         int sent = 0;
         void Loop()
         {
             for (ulong id = 1; id <= 2; id++)
             {
-                answers.Add(new ClientResult(id, CommandStatus.Applied, NodeId.None), default);
-                answers.Wake();
+                responses.Add(new ClientResult(id, CommandStatus.Applied, NodeId.None), default);
+                responses.Wake();
             }
         }
 
@@ -27,8 +27,8 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
         {
             while (sent < 2)
             {
-                ExploredThreads.Await(answers.WaitAsync());
-                while (answers.Take(out int count) is { Length: > 0 } frames)
+                ExploredThreads.Await(responses.WaitAsync());
+                while (responses.Take(out int count) is { Length: > 0 } frames)
                 {
                     byte[] before = frames.WrittenSpan.ToArray();
                     ThreadSet.Step("send");
@@ -45,14 +45,14 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
     [Fact]
     public void A_request_is_read_when_there_is_capacity() => Interleavings.TryAll(output, "who reads requests and who writes answers", () =>
     {
-        ResponseExchange<object, ExploredThreads> answers = New();
+        ResponseExchange<object, ExploredThreads> responses = New();
         int underWay = 0;
         void Reader()
         {
             for (int i = 0; i < 2; i++)
             {
-                while (!answers.HasCapacity) ExploredThreads.Await(answers.WaitForCapacityAsync());
-                answers.OnRequest();
+                while (!responses.HasCapacity) ExploredThreads.Await(responses.WaitForCapacityAsync());
+                responses.OnRequest();
                 Assert.Equal(1, ++underWay);
             }
         }
@@ -63,11 +63,11 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
             {
                 ThreadSet.Step("answer", () => underWay > 0);
                 underWay--;
-                answers.OnSent(1);
+                responses.OnSent(1);
             }
         }
 
-        return new Trial([Reader, Writer], () => Assert.True(answers.HasCapacity));
+        return new Trial([Reader, Writer], () => Assert.True(responses.HasCapacity));
     });
 
     /// <summary>The connection breaks while the reader waits for capacity, or the writer waits for work. The waiting task must end.</summary>
@@ -76,14 +76,14 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
     [InlineData(false)]
     public void No_task_keeps_waiting_on_a_closed_connection(bool isReading) => Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
     {
-        ResponseExchange<object, ExploredThreads> answers = New();
-        answers.OnRequest();
+        ResponseExchange<object, ExploredThreads> responses = New();
+        responses.OnRequest();
         void Wait()
         {
-            while (!answers.IsClosed) ExploredThreads.Await(isReading ? answers.WaitForCapacityAsync() : answers.WaitAsync());
+            while (!responses.IsClosed) ExploredThreads.Await(isReading ? responses.WaitForCapacityAsync() : responses.WaitAsync());
         }
 
-        return new Trial([Wait, answers.Close], () => { });
+        return new Trial([Wait, responses.Close], () => { });
     });
 
     private static ResponseExchange<object, ExploredThreads> New() => new(FrameFormat.ClientFrameBytesMax, 1);

@@ -19,12 +19,12 @@ public sealed class AddressTests
     public async Task A_DNS_lookup_that_outlasts_the_connect_timeout_is_reported_and_its_result_is_used()
     {
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
-        using var answer = new SemaphoreSlim(0);
+        using var response = new SemaphoreSlim(0);
         int lookups = 0;
         var options = new TransportOptions
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(450),
-            Names = new NameResolver(_ => Interlocked.Increment(ref lookups) == 1 && answer.Wait(Patience.Long) ? [IPAddress.Loopback] : []),
+            Names = new NameResolver(_ => Interlocked.Increment(ref lookups) == 1 && response.Wait(Patience.Long) ? [IPAddress.Loopback] : []),
         };
         var observer = new PeerNetworkTests.Observer();
         await using var network = new PeerNetwork(new HandshakeIdentity { ClusterId = "test", Node = new NodeId(1) }, options, observer, _ => { });
@@ -33,7 +33,7 @@ public sealed class AddressTests
 
         await Patience.UntilAsync(() => !observer.Reasons.IsEmpty);
         Assert.Contains("DNS lookup of its name", observer.Reasons.Single(), StringComparison.Ordinal);
-        answer.Release();
+        response.Release();
         (await listener.AcceptAsync().WaitAsync(Patience.Long)).Dispose();
     }
 
@@ -43,7 +43,7 @@ public sealed class AddressTests
         using Listeners listeners = Listeners.Open([IPAddress.Loopback, Second], 0);
         ConnectionOptions options = Patient with { Names = new NameResolver(_ => [IPAddress.Loopback, Second]) };
 
-        (Socket socket, IPAddress answered) = await TcpDialer.DialAsync("two.test", listeners.Port, options, async (connected, lost) =>
+        (Socket socket, IPAddress responded) = await TcpDialer.DialAsync("two.test", listeners.Port, options, async (connected, lost) =>
         {
             IPAddress address = TcpSockets.SourceOf(connected);
             if (!address.Equals(Second)) await Task.Delay(Timeout.Infinite, lost);
@@ -51,7 +51,7 @@ public sealed class AddressTests
         }, CancellationToken.None).WaitAsync(Patience.Long);
 
         socket.Dispose();
-        Assert.Equal(Second, answered);
+        Assert.Equal(Second, responded);
     }
 
     [Fact]

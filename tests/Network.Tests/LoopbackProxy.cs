@@ -50,10 +50,10 @@ internal sealed class LoopbackProxy : IDisposable
     {
         private readonly Socket _far = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         private volatile bool _dropsRequests;
-        private volatile bool _dropsAnswers;
+        private volatile bool _dropsResponses;
 
         /// <summary>Starts to discard what the dialing side sends and, with <paramref name="bothWays"/>, what comes back as well.</summary>
-        public void Stall(bool bothWays = true) => (_dropsRequests, _dropsAnswers) = (true, bothWays);
+        public void Stall(bool bothWays = true) => (_dropsRequests, _dropsResponses) = (true, bothWays);
 
         public void Dispose()
         {
@@ -65,7 +65,7 @@ internal sealed class LoopbackProxy : IDisposable
         {
             Task connecting = _far.ConnectAsync(IPAddress.Loopback, targetPort);
             await connecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            if (connecting.IsCompletedSuccessfully) await Task.WhenAny(PumpAsync(near, _far, () => _dropsRequests), PumpAsync(_far, near, () => _dropsAnswers));
+            if (connecting.IsCompletedSuccessfully) await Task.WhenAny(PumpAsync(near, _far, () => _dropsRequests), PumpAsync(_far, near, () => _dropsResponses));
             if (!_dropsRequests) Dispose();
         }
 

@@ -237,8 +237,8 @@ public sealed class PeerNetworkTests
 
             Assert.Equal((role, Self, Peer), (hello.Role, hello.Sender, hello.Target));
             var theirs = new HandshakeIdentity { ClusterId = cluster, Node = Peer, Directory = Theirs };
-            ServerHello answer = HandshakePolicy.Answer(hello, theirs) with { Status = status };
-            await accepted.SendAsync(buffer.AsMemory(0, Handshake.Write(buffer, answer)));
+            ServerHello response = HandshakePolicy.Answer(hello, theirs) with { Status = status };
+            await accepted.SendAsync(buffer.AsMemory(0, Handshake.Write(buffer, response)));
             return accepted;
         }
     }

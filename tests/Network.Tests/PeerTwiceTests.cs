@@ -62,9 +62,9 @@ public sealed class PeerTwiceTests
             FrameBytesMax = FrameFormat.PeerFrameBytesMax,
             Directory = said,
         };
-        (Socket socket, ServerHello answer) =
+        (Socket socket, ServerHello response) =
             await TcpSockets.ConnectAsync("127.0.0.1", port, hello, new TransportOptions { ConnectTimeout = Patience.Long }, CancellationToken.None);
-        Assert.Equal(HandshakeStatus.Ok, answer.Status);
+        Assert.Equal(HandshakeStatus.Ok, response.Status);
         return socket;
     }
 }

@@ -165,8 +165,8 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
             Target = Target,
             FrameBytesMax = FrameFormat.PeerFrameBytesMax,
         };
-        (Socket socket, ServerHello answer) = await TcpSockets.ConnectAsync("127.0.0.1", _number, hello, Quick, CancellationToken.None);
-        Assert.Equal((HandshakeStatus.Ok, version), (answer.Status, answer.Version));
+        (Socket socket, ServerHello response) = await TcpSockets.ConnectAsync("127.0.0.1", _number, hello, Quick, CancellationToken.None);
+        Assert.Equal((HandshakeStatus.Ok, version), (response.Status, response.Version));
         return socket;
     }
 }

@@ -145,7 +145,7 @@ public sealed partial class DEngineClient
         SendStreams(connection);
     }
 
-    private void OnReadAnswer(long connection, ulong id, ReadStatus status, Func<RemoteRead, ScanPage> page)
+    private void OnReadResponse(long connection, ulong id, ReadStatus status, Func<RemoteRead, ScanPage> page)
     {
         lock (_gate)
         {
@@ -221,7 +221,7 @@ public sealed partial class DEngineClient
             bool found = result.Found;
             long revision = result.Revision;
             byte[] bytes = value.ToArray();
-            client.OnReadAnswer(
+            client.OnReadResponse(
                 Id, result.Id, result.Status, read => new ScanPage(found ? [new KeyValueEntry(read.Key, bytes, revision)] : [], revision, false));
         }
 
@@ -230,7 +230,7 @@ public sealed partial class DEngineClient
             var entries = new List<KeyValueEntry>(result.Count);
             foreach (ScanRecord record in records) entries.Add(new KeyValueEntry(record.Key.ToArray(), record.Value.ToArray(), record.Revision));
             var page = new ScanPage(entries, result.Revision, result.More);
-            client.OnReadAnswer(Id, result.Id, result.Status, _ => page);
+            client.OnReadResponse(Id, result.Id, result.Status, _ => page);
         }
 
         public void OnMembers(in ClientMembers members)

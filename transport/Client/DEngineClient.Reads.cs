@@ -77,13 +77,13 @@ public sealed partial class DEngineClient
         public bool IsOfTime { get; init; }
 
         /// <summary>The response to a query, once it has arrived.</summary>
-        public StoreResponse? Answer { get; set; }
+        public StoreResponse? Response { get; set; }
 
         /// <summary>The request that <see cref="Query"/> encodes instead of a store query, if the read is for a service.</summary>
         public ServiceRead? OfService { get; init; }
 
         /// <summary>The response to a service read, once it has arrived.</summary>
-        public ServiceResponse? ServiceAnswer { get; set; }
+        public ServiceResponse? ServiceResponse { get; set; }
 
         public ReadConsistency Consistency { get; init; }
 

@@ -58,12 +58,12 @@ public sealed partial class DEngineClient
 
         public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
-            ServiceResponse answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+            ServiceResponse response = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
 
             // Each such response has made the client switch away from the node.
-            for (int tries = 1; answer is ServiceResponse.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
-                answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
-            return answer is ServiceResponse.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
+            for (int tries = 1; response is ServiceResponse.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
+                response = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+            return response is ServiceResponse.Failure failure ? throw ServiceErrors.Of(failure, read) : response;
         }
 
         private async Call<ServiceResponse> AskAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
@@ -74,7 +74,7 @@ public sealed partial class DEngineClient
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
                 : read is ServiceRead.Rejection { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCausePatience, cancellationToken)
                 : client.ReadAsync(remote, cancellationToken));
-            return remote.ServiceAnswer!;
+            return remote.ServiceResponse!;
         }
 
         /// <summary>
@@ -103,17 +103,17 @@ public sealed partial class DEngineClient
     /// <content>Handles service responses, which exist from wire version 4 on.</content>
     private sealed partial class Wire
     {
-        private bool OnServiceAnswer(ulong id, ReadOnlySpan<byte> bytes)
+        private bool OnServiceResponse(ulong id, ReadOnlySpan<byte> bytes)
         {
-            if (ServiceResponse.TryRead(bytes.ToArray()) is not { } answer) return false;
+            if (ServiceResponse.TryRead(bytes.ToArray()) is not { } response) return false;
             lock (client._gate)
             {
-                client.OnReadAnswer(Id, id, ReadStatus.Ready, read =>
+                client.OnReadResponse(Id, id, ReadStatus.Ready, read =>
                 {
-                    read.ServiceAnswer = answer;
+                    read.ServiceResponse = response;
                     return new ScanPage([], 0, false);
                 });
-                if (answer is ServiceResponse.Failure { IsNodeLocal: true }) client._router.OnWatchEndedByNode(Id, client._clock.Now);
+                if (response is ServiceResponse.Failure { IsNodeLocal: true }) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }
 
             return true;

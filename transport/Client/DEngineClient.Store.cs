@@ -79,9 +79,9 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
             ? written.OtherReply : throw client.ErrorOf(written),
         cancellationToken);
 
-    void IStoreChannel.LeaveSilentNode(TimeSpan unanswered)
+    void IStoreChannel.LeaveSilentNode(TimeSpan silence)
     {
-        using (Enter()) _router.LeaveIfSilent(unanswered, _clock.Now);
+        using (Enter()) _router.LeaveIfSilent(silence, _clock.Now);
     }
 
     async Call<StoreResponse> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
@@ -94,7 +94,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
             Consistency = consistency ?? _options.DefaultConsistency,
         };
         await ReadAsync(read, cancellationToken);
-        return read.Answer!;
+        return read.Response!;
     }
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) => FollowAsync(request, cancellationToken);
@@ -108,23 +108,23 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value)
         {
             var entry = new KeyValueEntry(default, value.ToArray(), message.Revision) { CreateRevision = message.CreateRevision, Version = message.Version, Lease = message.Lease };
-            client.OnReadAnswer(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
+            client.OnReadResponse(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
         }
 
-        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer)
+        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> response)
         {
-            if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
-            if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } rejection)
+            if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(response)) return OnServiceResponse(message.Id, response);
+            if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, response) is { IsQuotaOrShare: true } rejection)
             {
                 client.OnReadPutOff(Id, message.Id, rejection);
                 return true;
             }
 
-            StoreResponse? served = StoreCodec.TryReadResponse(answer.ToArray());
+            StoreResponse? served = StoreCodec.TryReadResponse(response.ToArray());
             if (served is null && message.Status == ReadStatus.Ready) return false;
-            client.OnReadAnswer(Id, message.Id, message.Status, read =>
+            client.OnReadResponse(Id, message.Id, message.Status, read =>
             {
-                read.Answer = served;
+                read.Response = served;
                 return served!.Pages is [var page, ..] ? new ScanPage(page.Entries, page.Revision, page.More) : new ScanPage([], served.AppliedIndex, false);
             });
             return true;

@@ -164,27 +164,27 @@ public sealed partial class DEngineClient
     {
         TimeSpan silence = Timeouts.Finite(_options.SilenceTimeout);
         ReadOnlyMemory<byte> nothing = StoreCodec.Encode(new StoreQuery.Ranges([]));
-        (Task<bool> probe, TimeSpan unansweredSince) = (Task.FromResult(true), _clock.Now);
+        (Task<bool> probe, TimeSpan silentSince) = (Task.FromResult(true), _clock.Now);
         while (!_disposing.IsCancellationRequested)
         {
             await Task.Delay(silence < ProbeIntervalMax ? silence : ProbeIntervalMax, _disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             bool isOver = probe.IsCompleted;
-            if (isOver && await probe.ConfigureAwait(false)) unansweredSince = _clock.Now;
+            if (isOver && await probe.ConfigureAwait(false)) silentSince = _clock.Now;
             lock (_gate)
             {
                 if (_streams.Count == 0)
                 {
-                    unansweredSince = _clock.Now;
+                    silentSince = _clock.Now;
                     continue;
                 }
 
-                EndStaleStreams(unansweredSince);
+                EndStaleStreams(silentSince);
             }
 
-            if (isOver) probe = IsAnsweredAsync();
+            if (isOver) probe = ReceivesResponseAsync();
         }
 
-        async Task<bool> IsAnsweredAsync()
+        async Task<bool> ReceivesResponseAsync()
         {
             var read = new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease };
             Task reading = ReadUntracedAsync(read, (2 * silence) + WatchPatience, CancellationToken.None).AsTask();
@@ -197,10 +197,10 @@ public sealed partial class DEngineClient
     /// Ends the stale streams of watches that asked to end when stale. A watch that started during the outage is timed from its own start. The caller must hold
     /// the lock.
     /// </summary>
-    private void EndStaleStreams(TimeSpan unansweredSince)
+    private void EndStaleStreams(TimeSpan silentSince)
     {
         TimeSpan limit = _clock.Now - WatchPatience;
-        if (unansweredSince > limit) return;
+        if (silentSince > limit) return;
         foreach (WatchStream stream in _streams.Values)
         {
             if (stream.EndsWhenStaleFrom <= limit) stream.End(new NoLeaderException(StaleWatchText("no leader has responded to this client")));
@@ -261,7 +261,7 @@ public sealed partial class DEngineClient
         /// <inheritdoc cref="WatchHandle.RequestProgress"/>
         public bool RequestProgress()
         {
-            if (Connection is { AnswersProgressRequests: false }) return false;
+            if (Connection is { SupportsProgressRequests: false }) return false;
             Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
             return true;
         }

@@ -51,15 +51,15 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <param name="sender">The sender's directory stamp.</param>
     /// <param name="own">The receiver's directory stamp.</param>
     /// <param name="member">The sender's record in the receiver's configuration, or the default if it is not a member.</param>
-    /// <param name="isAnswer">See <see cref="MessageKinds.RequiresMemberSender"/>.</param>
-    /// <param name="answering">The incarnation that currently responds at the peer's address, or none if that is unknown.</param>
+    /// <param name="isResponse">See <see cref="MessageKinds.RequiresMemberSender"/>.</param>
+    /// <param name="responding">The incarnation that currently responds at the peer's address, or none if that is unknown.</param>
     /// <param name="hasLeader">
     /// Whether the receiver follows a leader. The leader records each incarnation that it admits in the log, so the receiver waits for that entry instead of
     /// relying on silence.
     /// </param>
     /// <param name="now">The time of arrival.</param>
     public SenderVerdict Judge(
-        NodeId from, in DirectoryStamp sender, in DirectoryStamp own, in Member member, bool isAnswer, Incarnation answering, bool hasLeader, TimeSpan now)
+        NodeId from, in DirectoryStamp sender, in DirectoryStamp own, in Member member, bool isResponse, Incarnation responding, bool hasLeader, TimeSpan now)
     {
         if (own.Directory.IsNone || sender.Directory.IsNone) return SenderVerdict.Admitted;
         if (!own.History.IsRelatedTo(sender.History)) return SenderVerdict.OtherHistory;
@@ -70,17 +70,17 @@ internal sealed class PeerGate(TimeSpan silence)
         Incarnation logged = known == sender.Directory ? member.Incarnation : Incarnation.None;
         if (!sender.Continues(logged)) return SenderVerdict.EarlierLife;
         bool isNews = sender.Incarnation != logged && !(isHeard && sender.Incarnation == heard.Stamp.Incarnation);
-        if (isNews && sender.Incarnation != answering)
+        if (isNews && sender.Incarnation != responding)
         {
             bool mayGoOn = isHeard && (now - heard.At < silence || hasLeader);
-            if (mayGoOn || !answering.IsNone) return SenderVerdict.LifeBeforeGoesOn;
+            if (mayGoOn || !responding.IsNone) return SenderVerdict.LifeBeforeGoesOn;
         }
 
         heard.At = now;
         heard.AskedAt = null;
         heard.Next = default;
         if (heard.Stamp != sender) (heard.Stamp, heard.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
-        return isAnswer && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
+        return isResponse && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
     }
 
     /// <summary>Records a peer's new incarnation that is not admitted yet. Returns false if it was already recorded.</summary>

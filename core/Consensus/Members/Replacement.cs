@@ -50,7 +50,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     internal ReplacementStep Advance(RaftNode raft, TimeSpan now)
     {
         if (!raft.IsLeader) return Reject(ReplacementReason.NotLeader);
-        if (node == raft.Id) return AnswerForLeader(raft);
+        if (node == raft.Id) return StepForLeader(raft);
         if (_began is null) (_began, _firstRound) = (now, raft.Round + 1);
         PeerProgress? peer = Find(raft);
         DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
@@ -75,7 +75,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     }
 
     /// <summary>The node may have been elected since an earlier request, whose response was lost, completed its replacement.</summary>
-    private static ReplacementStep AnswerForLeader(RaftNode raft)
+    private static ReplacementStep StepForLeader(RaftNode raft)
     {
         if (!raft.Membership.IsVoter(raft.Id) || !raft.HasTakenPlace(raft.Id)) return Reject(ReplacementReason.IsLeader);
         bool isCommitted = raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsJoint && raft.HasCommittedInTerm;

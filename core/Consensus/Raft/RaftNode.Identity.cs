@@ -123,9 +123,9 @@ public sealed partial class RaftNode
     {
         _state.AdvanceTo(now);
         OnHistoryHeard(from, sender.History);
-        bool isAnswer = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
+        bool isResponse = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.IncarnationOf(from, sender.Directory) : Incarnation.None;
-        SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
+        SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
         if (verdict != SenderVerdict.Admitted)
         {
             OnFrameRejected(from, sender, kind, verdict, now);

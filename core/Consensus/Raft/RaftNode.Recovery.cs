@@ -66,11 +66,11 @@ public sealed partial class RaftNode
     public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
     {
         _state.AdvanceTo(now);
-        LossAnswer answer = PreviewLoss(Log.Last, givenUp);
-        if (answer.Outcome != LossOutcome.Accepted) return answer;
+        LossAnswer preview = PreviewLoss(Log.Last, givenUp);
+        if (preview.Outcome != LossOutcome.Accepted) return preview;
         _reports.GiveUp();
         AcceptLoss(RecoveryStage.LossOrdered);
-        return answer;
+        return preview;
     }
 
     /// <summary>Returns the result that an accept-loss command would have if this node's log ended at <paramref name="own"/>.</summary>

@@ -33,17 +33,17 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     }
 
     /// <summary>Adds the entries from a peer's response, and returns how far the repair has progressed.</summary>
-    public FillProgress Take(in FillAnswer answer, ReadOnlySpan<Entry> entries, RaftLog log)
+    public FillProgress Take(in FillAnswer response, ReadOnlySpan<Entry> entries, RaftLog log)
     {
-        if (answer.Anchor != _end.First) return FillProgress.None;
+        if (response.Anchor != _end.First) return FillProgress.None;
         for (int i = entries.Length - 1; i >= 0; i--)
         {
             if (log.Contains(entries[i].Position)) return FillProgress.Complete;
             _end.Prepend(entries[i]);
         }
 
-        if (answer.KnowsPrevious && log.Contains(answer.Previous)) return FillProgress.Complete;
-        if (answer.KnowsPrevious && answer.Previous.Index <= log.Base.Index) return FillProgress.Impossible;
+        if (response.KnowsPrevious && log.Contains(response.Previous)) return FillProgress.Complete;
+        if (response.KnowsPrevious && response.Previous.Index <= log.Base.Index) return FillProgress.Impossible;
         if (JoinPieces(log)) return FillProgress.Complete;
 
         // The entries before the gap had been superseded by the lost ones, so request everything back to the start of the log.
@@ -72,7 +72,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     /// <param name="bytesMax">The maximum total size of the entries, in bytes. A single larger entry is still returned.</param>
     /// <param name="entries">Receives the entries that were found, in index order.</param>
     /// <param name="previous">The position before those entries. Its term is 0 if it is not known.</param>
-    public static bool TryAnswer(
+    public static bool TryCreateResponse(
         in FillRequest request, RaftLog log, IReadOnlyList<LogPiece> pieces, long bytesMax, List<Entry> entries, out LogPosition previous)
     {
         entries.Clear();

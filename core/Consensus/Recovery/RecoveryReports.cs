@@ -16,7 +16,7 @@ internal sealed class RecoveryReports
     private const int QuestionsBack = 2;
 
     /// <summary>The number of requests that a node must leave without a response before an accept-loss command gives up its log.</summary>
-    private const int QuestionsUnanswered = 10;
+    private const int MissedRequestsUntilSilent = 10;
 
     private readonly Dictionary<NodeId, Report> _reports = [];
     private long _firstQuestion;
@@ -158,13 +158,13 @@ internal sealed class RecoveryReports
     /// </summary>
     public NodeId[] FindMissing(Membership membership)
     {
-        if (RequestNumber - _firstQuestion < QuestionsUnanswered) return [];
-        if (membership.IsQuorum(voter => Answers(voter, out RecoveryReason reason) && reason == RecoveryReason.None)) return [];
+        if (RequestNumber - _firstQuestion < MissedRequestsUntilSilent) return [];
+        if (membership.IsQuorum(voter => HasResponded(voter, out RecoveryReason reason) && reason == RecoveryReason.None)) return [];
         bool needsLearners = IsMajorityLost(membership);
         List<NodeId> missing = [];
         foreach (ref readonly Member member in membership.Members)
         {
-            if ((needsLearners || member.IsVoter) && !Answers(member.Id, out _)) missing.Add(member.Id);
+            if ((needsLearners || member.IsVoter) && !HasResponded(member.Id, out _)) missing.Add(member.Id);
         }
 
         return [.. missing];
@@ -177,14 +177,14 @@ internal sealed class RecoveryReports
     public NodeId[] FindMissingBeyond(LogPosition last, Membership membership) =>
         [.. _reports.Where(said => said.Value.Held > last && IsSilent(said.Value) && membership.IsMember(said.Key)).Select(said => said.Key).Order()];
 
-    private bool Answers(NodeId node, out RecoveryReason reason)
+    private bool HasResponded(NodeId node, out RecoveryReason reason)
     {
         bool isKnown = _reports.TryGetValue(node, out Report report);
         reason = report.Reason;
         return isKnown && !IsSilent(report);
     }
 
-    private bool IsSilent(in Report report) => report.Question <= RequestNumber - QuestionsUnanswered;
+    private bool IsSilent(in Report report) => report.Question <= RequestNumber - MissedRequestsUntilSilent;
 
     private bool IsFresh(in Report report) => report.Question > RequestNumber - QuestionsBack;
 

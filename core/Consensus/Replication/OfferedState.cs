@@ -32,10 +32,10 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
     public void BeginPass() => (_isInUse, WantedIndex) = (false, 0);
 
     /// <summary>Records that a follower needs a state that reaches an index, or is being sent the current offer.</summary>
-    public void OnNeeded(long index, bool isAnswering)
+    public void OnNeeded(long index, bool isResponding)
     {
         if (Current?.Last.Index >= index) _isInUse = true;
-        else if (isAnswering) WantedIndex = Math.Max(Math.Max(WantedIndex, index), 1);
+        else if (isResponding) WantedIndex = Math.Max(Math.Max(WantedIndex, index), 1);
     }
 
     /// <summary>Closes the offer if no follower has needed it in this pass.</summary>

@@ -138,10 +138,10 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     private void OnSameOffset(TimeSpan now)
     {
-        int answered = _openQuestions.FindIndex(question => question.AskedAt <= Confirmed);
-        if (answered >= 0)
+        int acknowledged = _openQuestions.FindIndex(question => question.AskedAt <= Confirmed);
+        if (acknowledged >= 0)
         {
-            _openQuestions.RemoveAt(answered);
+            _openQuestions.RemoveAt(acknowledged);
             if (Next > Confirmed) _waitGrowth = 1;
         }
         else if (Next > Confirmed)

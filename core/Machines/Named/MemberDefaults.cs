@@ -37,7 +37,7 @@ internal sealed class MemberDefaults
         Add("state", state, isState: true);
         if (service.Unnamed is { } command) Add("command", command.Format.Contract);
         foreach (MessageType message in service.Messages.All.Where(message => message.Role != MessageRole.Query)) Add(message.Name, message.Format.Contract);
-        foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.AnswerNameOf(call.Name), call.ReplyFormat!.Contract);
+        foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.ResponseNameOf(call.Name), call.ReplyFormat!.Contract);
         Declared = MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
     }
 

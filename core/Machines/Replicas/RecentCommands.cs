@@ -96,21 +96,21 @@ internal sealed class RecentCommands
         }
 
         _current?.Outcome = RecentOutcome.Applied;
-        _current?.Answer.Set(shown);
+        _current?.Reply.Set(shown);
     }
 
     /// <summary>Records the outcome of a command of a service or a JSON state machine, whose reply shows whether the command has failed.</summary>
     /// <param name="kind">The kind of the step.</param>
-    /// <param name="answer">A <see cref="ServiceReply"/>, or the reply of a JSON state machine.</param>
+    /// <param name="replyBytes">A <see cref="ServiceReply"/>, or the reply of a JSON state machine.</param>
     /// <param name="failure">The exception that the command threw, or null if there was none or it is not known.</param>
-    public void OnReplied(StepKind kind, ReadOnlySpan<byte> answer, Exception? failure)
+    public void OnReplied(StepKind kind, ReadOnlySpan<byte> replyBytes, Exception? failure)
     {
         if (kind == StepKind.Command)
         {
-            if (answer is [(byte)'!', .. var name]) OnFailed(name, failure);
-            else OnApplied(answer);
+            if (replyBytes is [(byte)'!', .. var name]) OnFailed(name, failure);
+            else OnApplied(replyBytes);
         }
-        else if (answer is [_, var status, .. var body])
+        else if (replyBytes is [_, var status, .. var body])
         {
             if (status == (byte)ServiceStatus.Ok) OnApplied(body);
             else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key was used for another command, which was applied."u8 : body, failure);
@@ -121,10 +121,10 @@ internal sealed class RecentCommands
     {
         if (_current is not { } slot) return;
         slot.Outcome = RecentOutcome.Failed;
-        slot.Answer.Set(name);
+        slot.Reply.Set(name);
         if (failure?.Message is not { } message) return;
-        slot.Answer.Append(": ");
-        slot.Answer.Append(message);
+        slot.Reply.Append(": ");
+        slot.Reply.Append(message);
     }
 
     /// <summary>
@@ -183,7 +183,7 @@ internal sealed class RecentCommands
 
         public Field Command { get; } = new(CommandBytesMax);
 
-        public Field Answer { get; } = new(ReplyBytesMax);
+        public Field Reply { get; } = new(ReplyBytesMax);
 
         public void Reset(in ApplyContext context, RecentKind kind)
         {
@@ -191,11 +191,11 @@ internal sealed class RecentCommands
             Message.Clear();
             Key.Clear();
             Command.Clear();
-            Answer.Clear();
+            Reply.Clear();
         }
 
         public RecentCommand Copy() =>
-            new(Index, _dateMs, _caller, _kind, Outcome, Encoding.UTF8.GetString(Message.Copy().Start), Key.Copy(), Command.Copy(), Answer.Copy());
+            new(Index, _dateMs, _caller, _kind, Outcome, Encoding.UTF8.GetString(Message.Copy().Start), Key.Copy(), Command.Copy(), Reply.Copy());
     }
 
     /// <summary>Stores the first bytes of the data that it is given, and the total length.</summary>

@@ -17,8 +17,8 @@ internal enum MessageRole : byte
 /// <param name="name">The name that is used in the log and on the wire.</param>
 /// <param name="role">What the message is used for.</param>
 /// <param name="format">The format of the message.</param>
-/// <param name="answer">The format of the message's reply or result, or null if it has none.</param>
-internal class MessageType(string name, MessageRole role, MessageFormat format, MessageFormat? answer = null)
+/// <param name="responseFormat">The format of the message's reply or result, or null if it has none.</param>
+internal class MessageType(string name, MessageRole role, MessageFormat format, MessageFormat? responseFormat = null)
 {
     public string Name => name;
 
@@ -26,7 +26,7 @@ internal class MessageType(string name, MessageRole role, MessageFormat format, 
 
     public MessageFormat Format => format;
 
-    public MessageFormat? ReplyFormat => answer;
+    public MessageFormat? ReplyFormat => responseFormat;
 
     /// <summary>Whether remote callers may use the message.</summary>
     public bool IsExposed { get; set; }

@@ -82,7 +82,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     Vocabulary IDescribedStateMachine.Commands => _commands ??= new Vocabulary(
         _service.Messages.All.OfType<CommandType>().Select(static type => (type.Name, type.Format.Contract))
-            .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.AnswerNameOf(type.Name), type.ReplyFormat!.Contract))));
+            .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.ResponseNameOf(type.Name), type.ReplyFormat!.Contract))));
 
     /// <summary>Rejects raw bytes, because a service's command must be proposed with a message name.</summary>
     bool IStateMachine.CanApply(ReadOnlySpan<byte> command) => false;
@@ -156,14 +156,14 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         ArgumentNullException.ThrowIfNull(onResult);
         CheckIsNew();
         MessageFormat<TRequest> requests = _service.FormatOf<TRequest>(JsonStrictness.Message);
-        MessageFormat<TAnswer> answers = _service.FormatOf<TAnswer>(JsonStrictness.Message);
-        return new CallRegistration(_service.Messages.Add(new CallType(NamePrefix.OfMessage(typeof(TRequest)), requests, answers, Run)));
+        MessageFormat<TAnswer> responseFormat = _service.FormatOf<TAnswer>(JsonStrictness.Message);
+        return new CallRegistration(_service.Messages.Add(new CallType(NamePrefix.OfMessage(typeof(TRequest)), requests, responseFormat, Run)));
 
         CommandOutcome Run(KeptCommand ended, in ApplyContext context)
         {
             TRequest request = requests.Stored.Read(ended.Json, "The request of a call");
             var result = new CallResult<TAnswer>(
-                ended.Key, ended.Outcome!.Value, ended.Outcome == CallOutcome.Answered ? answers.Stored.Read(ended.Body.Span, "The answer to a call") : default!,
+                ended.Key, ended.Outcome!.Value, ended.Outcome == CallOutcome.Answered ? responseFormat.Stored.Read(ended.Body.Span, "The answer to a call") : default!,
                 ended.Outcome == CallOutcome.Failed ? Encoding.UTF8.GetString(ended.Body.Span) : null);
             return _service.Run(context, request, (state, request, context) => (onResult(state, request, result, context), []));
         }

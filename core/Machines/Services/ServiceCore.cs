@@ -184,14 +184,14 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         switch (entry)
         {
             case ServiceCommand.Call { IdempotencyKey: "" } call:
-                Answer(CommandNamed(call.Message).Run(call.Json.Span, context with { HasSender = true }), reply);
+                WriteReply(CommandNamed(call.Message).Run(call.Json.Span, context with { HasSender = true }), reply);
                 return;
             case ServiceCommand.Call call:
                 ApplyOnce(context with { HasSender = true }, call, reply);
                 return;
             case ServiceCommand.Fire or ServiceCommand.EndCall or ServiceCommand.Resolve when Take(entry, context) is { } kept:
                 if (entry is ServiceCommand.Resolve { IsRetry: false }) break;
-                Answer(Run(kept, context), reply);
+                WriteReply(Run(kept, context), reply);
                 return;
             case ServiceCommand.EndCall or ServiceCommand.Resolve:
                 ServiceReply.Write(reply, ServiceStatus.Ok, ServiceCommand.TooLate);
@@ -274,7 +274,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     private MessageType DescribeEvent<TEvent>() => new(NamePrefix.OfMessage(typeof(TEvent)), MessageRole.Event, FormatOf<TEvent>(JsonStrictness.Loose));
 
-    private static void Answer(CommandOutcome outcome, IBufferWriter<byte> reply)
+    private static void WriteReply(CommandOutcome outcome, IBufferWriter<byte> reply)
     {
         // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
         if (outcome.Failure is { } failure) ServiceReply.Write(reply, ServiceStatus.Failed, Encoding.UTF8.GetBytes(failure.GetType().Name));
@@ -309,7 +309,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         CommandOutcome outcome = type.Run(call.Json.Span, context);
         if (outcome.Failure is null)
             Applied = Applied with { Keys = Applied.Keys.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds, context.Level) };
-        Answer(outcome, reply);
+        WriteReply(outcome, reply);
     }
 
     private KeptCommand? Take(ServiceCommand? entry, in ApplyContext context)

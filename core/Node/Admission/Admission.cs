@@ -9,7 +9,7 @@ namespace DEngine.Core.Service;
 /// <summary>What to do after a read has been performed.</summary>
 internal enum AfterRead : byte
 {
-    Answer,
+    Respond,
     Reject,
 
     /// <summary>The result may be due to this node's lag, so confirm a linearizable read, and read again.</summary>
@@ -35,19 +35,19 @@ internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark 
     /// <param name="rights">The current users and permissions.</param>
     /// <param name="caller">The sender of the request.</param>
     /// <param name="request">The request to authorize.</param>
-    /// <param name="answer">The result of a query, once it is available.</param>
-    public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreResponse? answer = null)
+    /// <param name="response">The result of a query, once it is available.</param>
+    public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreResponse? response = null)
     {
         if (!rights.IsEnabled) return default;
         CallerMark mark = caller.MarkIn(rights);
-        if (request.Query is StoreQuery.Users users) return new((answer?.Access ?? rights.ViewOf(mark, users)).Authorize(users), mark);
+        if (request.Query is StoreQuery.Users users) return new((response?.Access ?? rights.ViewOf(mark, users)).Authorize(users), mark);
         if (rights.PermissionsOf(mark) is not { } given) return new(AccessCheckResult.Unauthenticated, mark);
         bool isAllowed = request.Kind switch
         {
             StoreRequestKind.OfUser => true,
             StoreRequestKind.OfRoot => given.IsRoot,
             StoreRequestKind.Get => given.MayRead(request.Bytes.Span),
-            StoreRequestKind.Query => given.MayAsk(request.Query!, answer),
+            StoreRequestKind.Query => given.MayAsk(request.Query!, response),
             StoreRequestKind.Command => request.Bytes.IsEmpty || given.MayRun(request.Bytes.Span, leases: null),
             StoreRequestKind.OfService => given.MayUse(request.Service!.Service, request.Service.Access, request.Service.Message),
             _ => throw new InvariantViolationException($"unknown request {request.Kind}"),
@@ -59,8 +59,8 @@ internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark 
     /// Decides what to do with the result of a read. The admission must be based on permissions that were fetched after the state was read, so that they are
     /// never older than the state.
     /// </summary>
-    public AfterRead After(StoreResponse? answer, ReadConsistency consistency) =>
+    public AfterRead After(StoreResponse? response, ReadConsistency consistency) =>
         !IsAllowed ? AfterRead.Reject
-        : answer is { MayBeOutdated: true } or { Access: not null } && consistency != ReadConsistency.Linearizable ? AfterRead.ReadAgain
-        : AfterRead.Answer;
+        : response is { MayBeOutdated: true } or { Access: not null } && consistency != ReadConsistency.Linearizable ? AfterRead.ReadAgain
+        : AfterRead.Respond;
 }

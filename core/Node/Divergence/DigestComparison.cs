@@ -21,8 +21,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     private TimeSpan _nextDigestAt;
     private long _noticedIndex;
     private long _previousNoticedIndex;
-    private DigestNotice _unanswered;
-    private long _unansweredIndex = long.MaxValue;
+    private DigestNotice _pendingNotice;
+    private long _pendingNoticeIndex = long.MaxValue;
 
     /// <summary>The highest index at which a majority of the voters is known to have this node's digest, or 0 if there is none yet.</summary>
     public long ConfirmedIndex { get; private set; }
@@ -132,20 +132,20 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         {
             Compare(notice);
         }
-        else if (_unansweredIndex == long.MaxValue || _unanswered.Term != notice.Term)
+        else if (_pendingNoticeIndex == long.MaxValue || _pendingNotice.Term != notice.Term)
         {
             // The first notice is kept until its entry is applied, so that a node that always lags behind is compared too.
-            _unanswered = notice;
-            _unansweredIndex = notice.Index;
+            _pendingNotice = notice;
+            _pendingNoticeIndex = notice.Index;
         }
     }
 
     /// <summary>Responds to the notice that has been waiting for this entry, if there is one.</summary>
     public void OnApplied(long index)
     {
-        if (index < _unansweredIndex) return;
-        _unansweredIndex = long.MaxValue;
-        if (_unanswered.Term == raft.Term && !raft.IsLeader && !raft.Leader.IsNone && !raft.IsWitness) Compare(_unanswered);
+        if (index < _pendingNoticeIndex) return;
+        _pendingNoticeIndex = long.MaxValue;
+        if (_pendingNotice.Term == raft.Term && !raft.IsLeader && !raft.Leader.IsNone && !raft.IsWitness) Compare(_pendingNotice);
     }
 
     private void Compare(in DigestNotice notice)
@@ -193,7 +193,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     }
 
     /// <summary>Handles another voter's response to a poll. A majority either confirms this node's digest, or makes the node stop.</summary>
-    private void OnAnswerOfOther(NodeId from, in DigestReport report)
+    private void OnPollResponse(NodeId from, in DigestReport report)
     {
         if (report.Index != _poll.Index || !applier.TryGetDigest(report.Index, out ulong own)) return;
         _poll.Add(from, report.Digest);
@@ -205,7 +205,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// <summary>Handles a node's report of its digest at an index that it was asked about.</summary>
     public void OnReport(NodeId from, in DigestReport report)
     {
-        if (report.Term == raft.Term && !raft.IsLeader) OnAnswerOfOther(from, report);
+        if (report.Term == raft.Term && !raft.IsLeader) OnPollResponse(from, report);
         if (!IsComparing || report.Term != raft.Term) return;
         if (StandingOf(from) is not { } standing || !applier.TryGetDigest(report.Index, out ulong own)) return;
         long confirmed = ConfirmedIndex;

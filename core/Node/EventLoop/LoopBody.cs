@@ -200,11 +200,11 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     private void Deliver(NodeId from, in DirectoryStamp sender, byte[] frames, int length, TimeSpan now)
     {
-        Incarnation answering = _network.AnsweringAt(from);
+        Incarnation responding = _network.AnsweringAt(from);
         for (int at = 0; at < length;)
         {
             int whole = FrameFormat.HeaderBytes + (int)BinaryPrimitives.ReadUInt32LittleEndian(frames.AsSpan(at));
-            _node.Deliver(from, sender, frames.AsSpan(at, whole), now, answering);
+            _node.Deliver(from, sender, frames.AsSpan(at, whole), now, responding);
             at += whole;
         }
 

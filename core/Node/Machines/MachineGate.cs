@@ -84,7 +84,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         return command.ReadServiceCommand() switch
         {
             ServiceCommand.Call call => words.FindIn(call, _unknown.ContainsKey),
-            ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.AnswerNameOf(end.Message), _unknown.ContainsKey),
+            ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.ResponseNameOf(end.Message), _unknown.ContainsKey),
             _ => null,
         };
     }

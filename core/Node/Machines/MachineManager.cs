@@ -524,8 +524,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
         if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null)) return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
         if (_edits.CommandFor(replica) is { } accept) return accept;
-        if (replica.LatestCheckResult is { } answer && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
-            return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, answer);
+        if (replica.LatestCheckResult is { } checkResult && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
+            return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);
 
         if (comparison.CheckIndex != care.CheckIndex) (care.CheckIndex, care.CheckSeenAt) = (comparison.CheckIndex, now);
         if (!raft.IsLeader || !replica.IsRunning || replica.IsBusy) return null;

@@ -59,7 +59,7 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
 
         // A response that was sent without checking the token says nothing about another copy of the request.
         order.MayHaveActed |= order.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
-        (order.RequestId, order.Token, order.Answer, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
+        (order.RequestId, order.Token, order.Response, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
 
         // A response that was delayed while this process was paused does not keep the request alive beyond its deadline.
         if (now >= order.Deadline) order.NextAt = now;
@@ -105,7 +105,7 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
         {
             order.NextAt = now + (options.HeartbeatInterval / 2);
             if (raft.Leader.IsNone) return;
-            order.Answer = new OrderAnswer(OrderStatus.Done, raft.Leader);
+            order.Response = new OrderAnswer(OrderStatus.Done, raft.Leader);
             End(order, now);
             return;
         }
@@ -142,12 +142,12 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
 
     private void End(PendingOrder order, TimeSpan now)
     {
-        order.Result = new OrderResult(order.Answer, order.MayHaveActed);
+        order.Result = new OrderResult(order.Response, order.MayHaveActed);
         _orders.Remove(order);
         if (order != _joining) return;
         _joining = null;
-        _nextJoinAt = order.Answer.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
-        bool hasFailed = order.Answer.IsFinal ? order.Answer.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
-        if (hasFailed) raft.Effects.Events.Add(new JoinFailed(order.Order, order.Answer));
+        _nextJoinAt = order.Response.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
+        bool hasFailed = order.Response.IsFinal ? order.Response.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
+        if (hasFailed) raft.Effects.Events.Add(new JoinFailed(order.Order, order.Response));
     }
 }

@@ -33,26 +33,26 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
             return new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.NoLeader, leader, addresses.AddressOf(leader)));
         }
 
-        OrderAnswer answer;
+        OrderAnswer response;
         if (_orders.Find(order => order.Token == request.Token && order.Term == raft.Term) is { } served)
         {
             _orders.Remove(served);
-            answer = Decide(served, request.Order, objection, now);
-            if (answer.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, answer));
-            served.LastStatus = answer.Status;
-            if (answer.Status == OrderStatus.Done) OnDone?.Invoke(request.Order, now);
+            response = Decide(served, request.Order, objection, now);
+            if (response.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, response));
+            served.LastStatus = response.Status;
+            if (response.Status == OrderStatus.Done) OnDone?.Invoke(request.Order, now);
         }
         else
         {
             served = new ServedAdminRequest(raft, addresses, services, ++_lastToken);
-            answer = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
+            response = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
         }
 
-        if (answer.IsFinal) return new OrderResponse(request.Id, 0, answer);
+        if (response.IsFinal) return new OrderResponse(request.Id, 0, response);
         if (_orders.Count == OrdersMax) _orders.RemoveAt(0);
         (served.Token, served.MembershipIndex) = (++_lastToken, raft.MembershipIndex);
         _orders.Add(served);
-        return new OrderResponse(request.Id, served.Token, answer);
+        return new OrderResponse(request.Id, served.Token, response);
     }
 
     public void OnProbe(NodeId from, JoinProbe probe)
@@ -74,19 +74,19 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
         if (objection is { } status) return new OrderAnswer(status);
         if (order.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
-        OrderAnswer answer = served.Decide(order, now);
-        if (answer.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)
+        OrderAnswer response = served.Decide(order, now);
+        if (response.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)
         {
             if (order.Kind == OrderKind.Join) raft.OnInvited(order.Node);
             addresses.Keep(order.Node, order.Address);
             sender.Send(order.Node, new JoinProbe(served.ProbeId));
         }
-        else if (order.Kind == OrderKind.JoinSelf && answer.Status > OrderStatus.Done && order.Node != raft.Id)
+        else if (order.Kind == OrderKind.JoinSelf && response.Status > OrderStatus.Done && order.Node != raft.Id)
         {
-            raft.Effects.Events.Add(new JoinFailed(order, answer));
-            if (answer.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(order.Node, raft.StampOf(order.Node).Directory);
+            raft.Effects.Events.Add(new JoinFailed(order, response));
+            if (response.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(order.Node, raft.StampOf(order.Node).Directory);
         }
 
-        return answer;
+        return response;
     }
 }

@@ -21,12 +21,12 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
     /// </summary>
     /// <param name="from">The node.</param>
     /// <param name="said">What the node reports about its directory.</param>
-    /// <param name="answering">The incarnation of the process that is currently connected with that ID.</param>
+    /// <param name="responding">The incarnation of the process that is currently connected with that ID.</param>
     /// <param name="now">The time of arrival.</param>
-    public void OnRejectedResponse(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
+    public void OnRejectedResponse(NodeId from, in DirectoryStamp said, Incarnation responding, TimeSpan now)
     {
         if (options.ReplaceEmptyAfter == TimeSpan.Zero || !raft.IsLeader || raft.ProgressOf(from) is not { IsReplaced: true } peer) return;
-        if (!said.History.IsNone || said.Incarnation != answering || !IsAtItsAddress(from)) return;
+        if (!said.History.IsNone || said.Incarnation != responding || !IsAtItsAddress(from)) return;
         NodeIdentity directory = said.Directory, known = raft.Membership.IdentityOf(from);
         if (known.IsNone || known == directory) return;
         int at = _sightings.FindIndex(seen => seen.Peer == peer && seen.Said.Directory == directory && IsCurrent(seen, now));

@@ -49,7 +49,7 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>The time until which a message without a token is retried.</summary>
     internal TimeSpan RepeatUntil { get; set; }
 
-    internal OrderAnswer Answer { get; set; }
+    internal OrderAnswer Response { get; set; }
 
     internal bool MayHaveActed { get; set; }
 }

@@ -92,11 +92,11 @@ internal sealed class GapFiller
         StopIfReplaced();
         List<Entry> joined = _joined is { } entries && _raft.MayExtend(entries) ? entries : [];
         LogPosition own = joined is [.., var last] ? last.Position : _raft.Log.Last;
-        LossAnswer answer = _raft.PreviewLoss(own, givenUp);
-        bool goesOnWithOwnLog = answer.Outcome == LossOutcome.Accepted && answer.Longest == _raft.Id;
+        LossAnswer preview = _raft.PreviewLoss(own, givenUp);
+        bool goesOnWithOwnLog = preview.Outcome == LossOutcome.Accepted && preview.Longest == _raft.Id;
         bool hasNothingLeft = !holdsData && !joined.Exists(static entry => entry.Kind == EntryKind.Command);
         bool emptiesStore = goesOnWithOwnLog && hasNothingLeft && _raft.Recovery == RecoveryReason.Damaged;
-        return (answer, new LossCost(own.Index, ReadableIndex, emptiesStore));
+        return (preview, new LossCost(own.Index, ReadableIndex, emptiesStore));
     }
 
     /// <summary>
@@ -126,19 +126,19 @@ internal sealed class GapFiller
 
     public void OnRequest(NodeId from, in FillRequest request)
     {
-        if (!LogFill.TryAnswer(request, _raft.Log, _pieces, _options.AppendBytesMax, _fillEntries, out LogPosition previous)) return;
+        if (!LogFill.TryCreateResponse(request, _raft.Log, _pieces, _options.AppendBytesMax, _fillEntries, out LogPosition previous)) return;
         if (_fillEntries.Exists(entry => entry.Kind == EntryKind.Omitted)) return;
         _sender.Send(from, new FillAnswer(request.Anchor, previous, _fillEntries.Count), new(CollectionsMarshal.AsSpan(_fillEntries)));
         _fillEntries.Clear();
     }
 
-    public void OnResponse(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries, TimeSpan now)
+    public void OnResponse(NodeId from, in FillAnswer preview, ReadOnlySpan<Entry> entries, TimeSpan now)
     {
-        if (_raft.TakeWitnessed(from, answer.Previous, entries, now)) return;
+        if (_raft.TakeWitnessed(from, preview.Previous, entries, now)) return;
         StopIfReplaced();
         if (_fill is not { } fill || !_raft.ValidateFill(from, entries)) return;
-        TakeForEarlierGaps(from, answer, entries);
-        switch (fill.Take(answer, entries, _raft.Log))
+        TakeForEarlierGaps(from, preview, entries);
+        switch (fill.Take(preview, entries, _raft.Log))
         {
             case FillProgress.None:
                 break;
@@ -159,12 +159,12 @@ internal sealed class GapFiller
         }
     }
 
-    private void TakeForEarlierGaps(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries)
+    private void TakeForEarlierGaps(NodeId from, in FillAnswer preview, ReadOnlySpan<Entry> entries)
     {
         for (int i = _earlierFills.Count - 1; i >= 0; i--)
         {
             LogFill fill = _earlierFills[i];
-            FillProgress progress = fill.Take(answer, entries, _raft.Log);
+            FillProgress progress = fill.Take(preview, entries, _raft.Log);
             if (progress == FillProgress.Some) AskForFill(from, fill);
             if (progress is FillProgress.None or FillProgress.Some) continue;
             _earlierFills.RemoveAt(i);

@@ -145,9 +145,9 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
             $"{fetch.Corruption}. The store therefore cannot read a key's value that it needs to apply a committed log entry. {PageAdvice.ForLoneNode}");
     }
 
-    public void OnValueResponse(in ValueAnswer answer, ReadOnlySpan<byte> value)
+    public void OnValueResponse(in ValueAnswer response, ReadOnlySpan<byte> value)
     {
-        if (_repair.OnAnswer(answer, value)) (_stuckIn, _fetchAgainAt, _hasRepairedDuringFetch) = (null, null, true);
+        if (_repair.OnResponse(response, value)) (_stuckIn, _fetchAgainAt, _hasRepairedDuringFetch) = (null, null, true);
     }
 
     public void OnRechecked(ReadRecheck recheck, TimeSpan now)

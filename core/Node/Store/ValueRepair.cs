@@ -24,13 +24,13 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     private readonly Queue<Row> _round = [];
     private readonly Dictionary<ulong, Row> _window = [];
     private TimeSpan _windowEndsAt;
-    private bool _hasHeardAnswer;
+    private bool _hasResponse;
 
     /// <summary>Requests the next window of values if one is due. Called at the end of a pass on a node that has lost a value.</summary>
     public void Ask(TimeSpan now)
     {
         // On a slow link the other responses are still in transit, and asking again would only add duplicates.
-        if (_hasHeardAnswer) (_windowEndsAt, _hasHeardAnswer) = (now + patience, false);
+        if (_hasResponse) (_windowEndsAt, _hasResponse) = (now + patience, false);
         if (_window.Count > 0 && now < _windowEndsAt) return;
         _window.Clear();
         if (!store.HasRepairCapacity) return;
@@ -53,11 +53,11 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     }
 
     /// <returns>Whether a value that was lost can be read again.</returns>
-    public bool OnAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
+    public bool OnResponse(in ValueAnswer response, ReadOnlySpan<byte> value)
     {
-        _hasHeardAnswer = true;
-        return _window.TryGetValue(answer.Digest, out Row lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
-            && _window.Remove(answer.Digest) && store.TryRepair(lost, value);
+        _hasResponse = true;
+        return _window.TryGetValue(response.Digest, out Row lost) && lost.Facts.Digest(lost.KeyBytes, value) == response.Digest
+            && _window.Remove(response.Digest) && store.TryRepair(lost, value);
     }
 
     /// <summary>Discards the outstanding requests.</summary>

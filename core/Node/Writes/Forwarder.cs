@@ -12,7 +12,7 @@ namespace DEngine.Core.Writes;
 /// while its outcome is still certain.
 /// </summary>
 internal sealed class Forwarder(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder answers, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
     private readonly WaitingTable<Forwarded> _waiting = new(firstId);
 
@@ -25,12 +25,12 @@ internal sealed class Forwarder(
     {
         if (!ledger.TryEnter(write))
         {
-            answers.Reject(write.Target, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
+            responder.Reject(write.Target, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
         }
         else if (!condition.Serves || raft.Leader.IsNone || !network.IsConnected(raft.Leader))
         {
             ledger.Remove(write.Bytes);
-            answers.Reject(write.Target, Rejection.NoLeader, now);
+            responder.Reject(write.Target, Rejection.NoLeader, now);
         }
         else
         {
@@ -55,7 +55,7 @@ internal sealed class Forwarder(
         // arrive after the session's window has advanced (X4).
         bool isOfOneCopy = result.Status == CommandStatus.SessionWindowExceeded
             || (result.Status == CommandStatus.SessionExpired && !IsRejectedInEveryCopy(forwarded, reply));
-        answers.Respond(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply, now);
+        responder.Respond(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply, now);
     }
 
     public void OnTermEnded(TimeSpan now)
@@ -78,7 +78,7 @@ internal sealed class Forwarder(
     private void GiveUp(in Forwarded forwarded, TimeSpan now)
     {
         ledger.Remove(forwarded.Bytes);
-        answers.RespondUnknown(forwarded.Target, now);
+        responder.RespondUnknown(forwarded.Target, now);
     }
 
     /// <summary>A write that was sent to the leader, with this node's commit index at that time.</summary>

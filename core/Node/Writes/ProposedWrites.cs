@@ -13,7 +13,7 @@ namespace DEngine.Core.Writes;
 /// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
 /// them.
 /// </summary>
-internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteResponder answers, ForwardedCopies copies)
+internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteResponder responder, ForwardedCopies copies)
 {
     /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();
@@ -71,7 +71,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// </summary>
     public void SendResponses(TimeSpan now)
     {
-        foreach (AppliedWrite applied in _applied) answers.Respond(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
+        foreach (AppliedWrite applied in _applied) responder.Respond(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
         _applied.Clear();
         _replyBytes.Clear();
     }
@@ -84,7 +84,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         while (_proposals.TryPeek(out Proposal proposal) && !raft.LeadsIn(proposal.Position.Term))
         {
             RemoveOldest();
-            answers.RespondUnknown(proposal.Target, now);
+            responder.RespondUnknown(proposal.Target, now);
         }
     }
 

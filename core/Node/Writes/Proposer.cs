@@ -17,7 +17,7 @@ namespace DEngine.Core.Writes;
 /// </para>
 /// </summary>
 internal sealed class Proposer(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder answers, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder responder, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
 {
     /// <summary>
     /// Parsed commands take many times their encoded size, so they are kept only while the pending writes use at most their byte limit divided by this number.
@@ -152,7 +152,7 @@ internal sealed class Proposer(
         if (proposed.HasSameControlCommand(write))
         {
             ledger.Remove(write.Bytes);
-            answers.RespondUnknown(write.Target, now);
+            responder.RespondUnknown(write.Target, now);
             return;
         }
 
@@ -170,7 +170,7 @@ internal sealed class Proposer(
     private void Reject(in Write write, Rejection rejection, TimeSpan now)
     {
         ReplyTarget target = write.Target;
-        if (write.IsForwarded && !(raft.LeadsIn(write.Term) && copies.TryBarFirst(target.Peer, target.Id, write.Term))) answers.RespondUnknown(target, now);
-        else answers.Reject(target, rejection, now);
+        if (write.IsForwarded && !(raft.LeadsIn(write.Term) && copies.TryBarFirst(target.Peer, target.Id, write.Term))) responder.RespondUnknown(target, now);
+        else responder.Reject(target, rejection, now);
     }
 }

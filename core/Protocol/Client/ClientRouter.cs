@@ -21,7 +21,7 @@ public sealed partial class ClientRouter
     private readonly Dialer _dialer;
     private readonly HomeCluster _home;
     private int _endpoints;
-    private readonly PendingAttempts _unanswered = new();
+    private readonly PendingAttempts _pendingAttempts = new();
     private long _connection;
     private int _payloadBytesMax;
     private TimeSpan _connectedAt;
@@ -169,10 +169,10 @@ public sealed partial class ClientRouter
     /// disconnects if it was connected to the node for all of that time, and no leader has responded through the node in the second half of it. A wait that is
     /// not much longer than a redial is ignored.
     /// </summary>
-    internal void LeaveIfSilent(TimeSpan unanswered, TimeSpan now)
+    internal void LeaveIfSilent(TimeSpan silence, TimeSpan now)
     {
-        if (_connection == 0 || _endpoints == 1 || unanswered < 4 * _options.RedialMin) return;
-        if (_connectedAt <= now - unanswered && _lastServed < now - (unanswered / 2)) Leave(now);
+        if (_connection == 0 || _endpoints == 1 || silence < 4 * _options.RedialMin) return;
+        if (_connectedAt <= now - silence && _lastServed < now - (silence / 2)) Leave(now);
     }
 
     /// <summary>Returns true if this is the connection that the client uses.</summary>
@@ -204,7 +204,7 @@ public sealed partial class ClientRouter
         if (connection != _connection) return;
         Heard(ProofOf(status), now);
         if (!leader.IsNone) _leader = leader;
-        _unanswered.Remove(attempt);
+        _pendingAttempts.Remove(attempt);
         _session.OnResult(attempt, status, reply, now);
         WatchForLeader(status, now);
     }
@@ -281,13 +281,13 @@ public sealed partial class ClientRouter
     private TimeSpan LeaveAt()
     {
         TimeSpan at = TimeSpan.MaxValue;
-        if (OldestUnanswered() is { } oldest) at = Max(oldest, _lastHeard) + _options.SilenceTimeout;
+        if (OldestPendingSentAt() is { } oldest) at = Max(oldest, _lastHeard) + _options.SilenceTimeout;
         return _endpoints > 1 && _leaderlessSince is { } since ? Min(at, since + _options.LeaderlessMax) : at;
     }
 
-    private TimeSpan? OldestUnanswered()
+    private TimeSpan? OldestPendingSentAt()
     {
-        TimeSpan? attempt = _unanswered.Oldest;
+        TimeSpan? attempt = _pendingAttempts.Oldest;
         TimeSpan? read = OldestRead();
         return attempt is null || read < attempt ? read : attempt;
     }
@@ -300,18 +300,18 @@ public sealed partial class ClientRouter
     }
 
     /// <summary>Handles the loss of the connection. Attempts that were sent over it and got no response may have been executed (X4).</summary>
-    private void OnLost(TimeSpan now, CommandStatus ofUnanswered = CommandStatus.Unknown)
+    private void OnLost(TimeSpan now, CommandStatus pendingStatus = CommandStatus.Unknown)
     {
         (_connection, Node, _leader) = (0, NodeId.None, NodeId.None);
         _dialer.Restart(now);
         ForgetSentReads();
-        while (_unanswered.TryTake(out ulong attempt)) _session.OnResult(attempt, ofUnanswered, default, now);
+        while (_pendingAttempts.TryTake(out ulong attempt)) _session.OnResult(attempt, pendingStatus, default, now);
     }
 
     private void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         if (_connection != 0 && payload.Length > _payloadBytesMax) _session.OnResult(attempt, CommandStatus.Malformed, RejectionOfLength(payload.Length).Encode(), now);
-        else if (_connection != 0 && _port.TrySend(_connection, attempt, kind, payload)) _unanswered.Add(attempt, now);
+        else if (_connection != 0 && _port.TrySend(_connection, attempt, kind, payload)) _pendingAttempts.Add(attempt, now);
         else _session.OnResult(attempt, CommandStatus.NoLeader, default, now);
     }
 

@@ -50,7 +50,7 @@ internal sealed class LeaseRenewalScheduler
     private (TimeSpan SentAt, TimeSpan Took) _renewed;
 
     /// <summary>When the newest renewal was sent, or null once it has an outcome or an earlier renewal has succeeded.</summary>
-    private TimeSpan? _unansweredSince;
+    private TimeSpan? _pendingSince;
 
     /// <summary>When the first of the consecutive renewals without an outcome was sent.</summary>
     private TimeSpan _silentSince;
@@ -106,26 +106,26 @@ internal sealed class LeaseRenewalScheduler
 
         if (IsLost || now < _renewAt) return steps;
 
-        if (_unansweredSince is null) _silentSince = now;
+        if (_pendingSince is null) _silentSince = now;
 
         // If the whole cluster is slow, switching nodes would only lose the response. But the third renewal is the last one that leaves time for a switch, so
         // the threshold is lower from then on.
         TimeSpan silence = now - _silentSince;
         bool isLate = silence > (silence < 2 * RenewalTimeout ? 2 * _renewed.Took : _renewed.Took);
-        (_unansweredSince, _renewAt) = (now, now + RenewalTimeout);
+        (_pendingSince, _renewAt) = (now, now + RenewalTimeout);
         return isLate ? LeaseSteps.LeaveNode | LeaseSteps.Renew : LeaseSteps.Renew;
     }
 
     /// <summary>Records that the store has renewed the lease, which therefore lives for at least its time to live from <paramref name="sentAt"/>.</summary>
     public void OnRenewed(TimeSpan sentAt, TimeSpan now)
     {
-        if (sentAt > _renewed.SentAt) (_renewed, _unansweredSince, _renewAt) = ((sentAt, now - sentAt), null, sentAt + Interval);
+        if (sentAt > _renewed.SentAt) (_renewed, _pendingSince, _renewAt) = ((sentAt, now - sentAt), null, sentAt + Interval);
     }
 
     /// <summary>Records that a renewal has ended without a reply from the store. This does not lose the lease; only the deadline does.</summary>
     public void OnRenewalFailed(TimeSpan sentAt, TimeSpan now)
     {
-        if (sentAt == _unansweredSince) (_unansweredSince, _renewAt) = (null, now + RetryPause);
+        if (sentAt == _pendingSince) (_pendingSince, _renewAt) = (null, now + RetryPause);
     }
 
     /// <summary>Records that a renewal found that the lease does not exist.</summary>

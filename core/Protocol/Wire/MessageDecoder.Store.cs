@@ -47,7 +47,7 @@ public sealed partial class MessageDecoder
                 if (TryRead(ref body, out ClientEntry entry)) handler.OnEntry(entry, body.Attached);
                 return body.Error;
             case MessageKind.ClientAnswer:
-                if (TryRead(ref body, out ClientAnswer answer)) body.Require(handler.OnQueryResponse(answer, body.Attached));
+                if (TryRead(ref body, out ClientAnswer response)) body.Require(handler.OnQueryResponse(response, body.Attached));
                 return body.Error;
             case MessageKind.ClientWatchHistory:
                 if (TryRead(ref body, out ClientWatchHistory history)) handler.OnWatchHistory(history);

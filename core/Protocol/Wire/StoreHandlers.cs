@@ -32,7 +32,7 @@ internal interface IStoreResponseHandler
 {
     void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value);
 
-    bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer);
+    bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> response);
 
     void OnWatchHistory(in ClientWatchHistory message);
 

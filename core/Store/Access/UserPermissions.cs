@@ -68,13 +68,13 @@ internal sealed class UserPermissions
     }
 
     /// <param name="query">The query to authorize.</param>
-    /// <param name="answer">The query's result, or null if the query has not been executed yet.</param>
-    public bool MayAsk(StoreQuery query, StoreResponse? answer) => IsRoot || query switch
+    /// <param name="response">The query's result, or null if the query has not been executed yet.</param>
+    public bool MayAsk(StoreQuery query, StoreResponse? response) => IsRoot || query switch
     {
         StoreQuery.Ranges ranges => ranges.Queries.All(range => MayRead(range.Keys)),
         StoreQuery.Scan scan => MayRead(KeyRange.Prefix(scan.Prefix)),
         StoreQuery.Evaluate evaluate => MayRun(evaluate.Transaction),
-        StoreQuery.Lease => answer is null || answer.Leases.All(lease => lease.Keys.All(key => MayRead(key.Span))),
+        StoreQuery.Lease => response is null || response.Leases.All(lease => lease.Keys.All(key => MayRead(key.Span))),
 
         // Anyone who knows the ID of a lease without keys can use it.
         StoreQuery.Leases => MayRead(KeyRange.All),

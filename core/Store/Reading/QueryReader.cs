@@ -23,17 +23,17 @@ internal static class QueryReader
     {
         var records = new List<KeyValueRecord>(Math.Min(scan.Limit, 64));
         (long index, bool more) = store.Scan(scan.Prefix.Span, scan.After.Span, scan.Limit, scan.BytesMax, records);
-        return AnswerOfScan(new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index));
+        return ScanResponse(new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index));
     }
 
     private static StoreResponse Scan(PublishedRoot root, StoreQuery.Scan scan)
     {
         KeyRange keys = KeyRange.Prefix(scan.Prefix);
         if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.After(scan.After, descending: false);
-        return AnswerOfScan(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
+        return ScanResponse(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
     }
 
-    private static StoreResponse AnswerOfScan(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
+    private static StoreResponse ScanResponse(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
 
     private static StoreResponse Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
         new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);

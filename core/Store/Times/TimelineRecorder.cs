@@ -53,12 +53,12 @@ internal sealed class TimelineRecorder
     public StoreResponse Query(PublishedRoot root, StoreQuery query, TimeSpan now)
     {
         Timeline? timeline = Volatile.Read(ref _published);
-        var answer = new StoreResponse(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
+        var response = new StoreResponse(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
         if (query is StoreQuery.TimeOf { Revision: var revision })
-            return revision > root.AppliedIndex ? answer with { Status = StoreStatus.FutureRevision } : answer with { Time = timeline?.TimeOf(revision) ?? new(TimeResultKind.Span) };
-        if (timeline is null) return answer with { Status = StoreStatus.UpgradeRequired };
+            return revision > root.AppliedIndex ? response with { Status = StoreStatus.FutureRevision } : response with { Time = timeline?.TimeOf(revision) ?? new(TimeResultKind.Span) };
+        if (timeline is null) return response with { Status = StoreStatus.UpgradeRequired };
         long nowMs = new RecordedDate(Volatile.Read(ref _dateOffsetMs)).DateMsAt(now + new TimeSpan(Volatile.Read(ref _clockOffsetTicks)));
-        return answer with { Time = new TimeSearch(timeline, nowMs).RevisionAt(((StoreQuery.RevisionAt)query).DateMs) };
+        return response with { Time = new TimeSearch(timeline, nowMs).RevisionAt(((StoreQuery.RevisionAt)query).DateMs) };
     }
 
     private void Add(in TimeMark mark) =>

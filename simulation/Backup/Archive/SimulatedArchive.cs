@@ -70,7 +70,7 @@ internal sealed class SimulatedArchive
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
         if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
         _world.OnMoment(_world.Nodes[task.Position], Moment.ArchiveJob);
-        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveAnswers, task.Position, task.Life, Number: number));
+        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveResponds, task.Position, task.Life, Number: number));
     }
 
     /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>

@@ -42,15 +42,15 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
     public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> told)
     {
-        if (_asked.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Answer is null) is not { } open) return;
-        OrderAnswer answer = response.Answer;
-        open.Answer = answer;
+        if (_asked.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Response is null) is not { } open) return;
+        OrderAnswer adminResponse = response.Answer;
+        open.Response = adminResponse;
 
         // The node may have abandoned the request, in which case it ignores a late response.
-        if (open.Order is { Result: { Answer.IsFinal: true } result } order && order.RequestId == response.Id && answer.IsFinal && result.Answer != answer)
-            throw Wrong(open.Request, $"receives the response {answer.Status}, but has the result '{result}'");
-        if (told.Exists(happened => happened is JoinFailed) && (open.Order is not null || !answer.IsFinal || answer.Status == OrderStatus.Done))
-            throw Wrong(open.Request, $"receives the response {answer.Status}, and wrongly reports that its join has failed");
+        if (open.Order is { Result: { Answer.IsFinal: true } result } order && order.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
+            throw Wrong(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
+        if (told.Exists(happened => happened is JoinFailed) && (open.Order is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
+            throw Wrong(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 
     public void OnPass(TimeSpan now)
@@ -87,9 +87,9 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
         public OrderRequest Request => request;
 
-        public OrderAnswer? Answer { get; set; }
+        public OrderAnswer? Response { get; set; }
 
         /// <summary>Whether a leader may have acted on the request. A leader acts only on a request that has a token.</summary>
-        public bool MayHaveActed => request.Token != 0 && Answer?.Status is null or OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
+        public bool MayHaveActed => request.Token != 0 && Response?.Status is null or OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
     }
 }

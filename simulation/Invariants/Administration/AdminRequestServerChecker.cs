@@ -60,58 +60,58 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
     private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> told, TimeSpan now)
     {
-        (MemberOrder order, OrderAnswer answer) = (request.Order, response.Answer);
+        (MemberOrder order, OrderAnswer adminResponse) = (request.Order, response.Answer);
         bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
-        if (hasActed != (answer.Status == OrderStatus.Begun)) return hasActed ? "although it has acted" : "although it has not acted";
-        if (response.Id != request.Id || (response.Token == 0) != (answer.IsFinal || !raft.IsLeader)) return "with a wrong request ID or token";
+        if (hasActed != (adminResponse.Status == OrderStatus.Begun)) return hasActed ? "although it has acted" : "although it has not acted";
+        if (response.Id != request.Id || (response.Token == 0) != (adminResponse.IsFinal || !raft.IsLeader)) return "with a wrong request ID or token";
         if (!raft.IsLeader)
-            return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "although it is not the leader";
+            return adminResponse.Status == OrderStatus.NoLeader && adminResponse.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "although it is not the leader";
 
         // With authentication enabled, an admin request from a node that did not yet know this is rejected before it is examined.
-        if (answer.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(answer.Node) is not null ? "although a member has checked it" : null;
+        if (adminResponse.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(adminResponse.Node) is not null ? "although a member has checked it" : null;
 
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
-            && (answer.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
+            && (adminResponse.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
         if (!isKnown || served is null) served = new Served(raft.Term, raft.Round);
-        if (!answer.IsFinal && !_served.TryAdd(response.Token, served)) return "and issues a token twice";
+        if (!adminResponse.IsFinal && !_served.TryAdd(response.Token, served)) return "and issues a token twice";
         (long membersIndex, served.MembersIndex) = (served.MembersIndex, raft.MembershipIndex);
-        if (!isKnown) return answer.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "without a valid token";
+        if (!isKnown) return adminResponse.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "without a valid token";
 
-        if (told.Exists(happened => happened is OrderAnswered) != (answer.Status != served.Status)) return "and reports that twice, or not at all";
-        served.Status = answer.Status;
+        if (told.Exists(happened => happened is OrderAnswered) != (adminResponse.Status != served.Status)) return "and reports that twice, or not at all";
+        served.Status = adminResponse.Status;
         if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
-            return answer.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
-        if (_isBusy || membersIndex != _membersIndex) return answer.Status == OrderStatus.Busy ? null : "during or after another change";
+            return adminResponse.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
+        if (_isBusy || membersIndex != _membersIndex) return adminResponse.Status == OrderStatus.Busy ? null : "during or after another change";
 
         // AdministratorChecker checks whether the caller is correctly rejected.
-        if (answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "although the request has no caller" : null;
-        if (answer.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
+        if (adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "although the request has no caller" : null;
+        if (adminResponse.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
         // An admin request that takes leadership away waits for the leader services.
         if (HasLeaderServices() && EndsLeadership(order))
         {
-            if (answer.Status == OrderStatus.Busy) return null;
-            if (answer.Status == OrderStatus.Begun) return "while its leader services are running";
+            if (adminResponse.Status == OrderStatus.Busy) return null;
+            if (adminResponse.Status == OrderStatus.Begun) return "while its leader services are running";
         }
 
         // An admin request that lets the leader choose its successor may wait for a voter that is alive, but has yet to confirm the round.
         bool mayAwaitVoter = order.Kind != OrderKind.Transfer && EndsLeadership(order)
             && OtherServers().Any(other => !IsHeard(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
-        if (answer.Status == OrderStatus.Busy && mayAwaitVoter) return null;
+        if (adminResponse.Status == OrderStatus.Busy && mayAwaitVoter) return null;
 
         bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
-        bool isRejected = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
+        bool isRejected = isOfOther && order.Kind == OrderKind.JoinSelf && adminResponse.IsFinal && adminResponse.Status != OrderStatus.Done;
         if (told.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
-        if (_probe.Target != (isOfOther && answer.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
+        if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
-        return IsTrue(order, answer, served, now) ? null : "which is incorrect";
+        return IsTrue(order, adminResponse, served, now) ? null : "which is incorrect";
     }
 
-    private bool IsTrue(MemberOrder order, OrderAnswer answer, Served served, TimeSpan now)
+    private bool IsTrue(MemberOrder order, OrderAnswer adminResponse, Served served, TimeSpan now)
     {
-        NodeId node = answer.Node;
+        NodeId node = adminResponse.Node;
         bool IsThere(NodeId voter) => IsHeard(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
-        return (answer.Status, order.Kind) switch
+        return (adminResponse.Status, order.Kind) switch
         {
             (OrderStatus.Begun, _) => IsBegun(order, served),
             (OrderStatus.Done, OrderKind.Transfer) => order.Node == raft.Id,
@@ -129,7 +129,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
             (OrderStatus.NotMember, _) => !_members.IsMember(node) && (order.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
             (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
             (OrderStatus.ReadOnly, _) => _members.FindOrDefault(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
-            (OrderStatus.Outdated, _) => answer.Level == _members.Level && raft.StampOf(node).Incarnation.Level < answer.Level,
+            (OrderStatus.Outdated, _) => adminResponse.Level == _members.Level && raft.StampOf(node).Incarnation.Level < adminResponse.Level,
             (OrderStatus.Witness, _) => _members.IsWitness(node),
             (OrderStatus.WasRemoved, OrderKind.JoinSelf) => _members.WasRemoved(node),
             (OrderStatus.LastVoter, OrderKind.Change) =>
@@ -137,8 +137,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
             (OrderStatus.LastVoter, _) => !OtherServers().Any(),
             (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != order.Address
                 && (order.Kind == OrderKind.JoinSelf || served.Reached != (order.Address, taken.Identity)),
-            (OrderStatus.AddressTaken, _) => _members.FindOrDefault(node).Address is { } address && address == answer.Address,
-            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && answer.Address == served.Reached.Address && answer.Address != order.Address,
+            (OrderStatus.AddressTaken, _) => _members.FindOrDefault(node).Address is { } address && address == adminResponse.Address,
+            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && adminResponse.Address == served.Reached.Address && adminResponse.Address != order.Address,
             _ => false,
         };
     }

@@ -77,7 +77,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         long received = peer.SnapshotProgress;
         if (received > learner.Received || peer.CountedMatch > learner.MatchMax) learner.GotOnAt = now;
         if (received != learner.Received || peer.CountedMatch != learner.Match
-            || (IsAnswering(peer, now) && !ChangeChecker.IsFarBehind(raft, options, peer.Id)))
+            || (IsResponding(peer, now) && !ChangeChecker.IsFarBehind(raft, options, peer.Id)))
             (learner.MayHaveGotOnAt, learner.IsReported) = (now, false);
         (learner.Received, learner.Match, learner.MatchMax) = (received, peer.CountedMatch, Math.Max(learner.MatchMax, peer.CountedMatch));
     }
@@ -89,13 +89,13 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         {
             if (now - learner.GotOnAt < options.StaleLearnerTimeout) throw Wrong(peer.Id, "prematurely removes");
         }
-        else if (!IsAnswering(peer, now) || peer.CountedMatch < _membersIndex || (peer.IsWitness && 2 * CountWitnesses() >= raft.Membership.Voters.Length))
+        else if (!IsResponding(peer, now) || peer.CountedMatch < _membersIndex || (peer.IsWitness && 2 * CountWitnesses() >= raft.Membership.Voters.Length))
         {
             throw Wrong(peer.Id, "prematurely promotes");
         }
     }
 
-    private bool IsAnswering(PeerProgress peer, TimeSpan now) => now - peer.LastContact <= options.ElectionTimeoutMax;
+    private bool IsResponding(PeerProgress peer, TimeSpan now) => now - peer.LastContact <= options.ElectionTimeoutMax;
 
     private int CountWitnesses() => raft.Membership.Voters.ToArray().Count(raft.Membership.IsWitness);
 

@@ -91,21 +91,21 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
             throw new ViolationException($"{said} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
-    private bool IsTrue(Given given, in OrderAnswer answer, Membership members) => (answer.Status, given.Order) switch
+    private bool IsTrue(Given given, in OrderAnswer response, Membership members) => (response.Status, given.Order) switch
     {
         (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
         (OrderStatus.Done, { Kind: OrderKind.Change } change) =>
             !members.IsJoint && change.Promoted.ToArray().All(members.IsVoter) && !change.Removed.ToArray().Any(members.IsMember),
         (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
         (OrderStatus.Done, _) => given.Leaders.Count > 1,
-        (OrderStatus.Outdated, _) => answer.Level == members.Level && world.Levels.HasRunBelow(answer.Node, answer.Level),
+        (OrderStatus.Outdated, _) => response.Level == members.Level && world.Levels.HasRunBelow(response.Node, response.Level),
         (OrderStatus.Unchecked or OrderStatus.Unauthenticated or OrderStatus.Denied, _) => world.Branches.All.Any(static branch => branch.Access.WasEverEnabled),
-        (OrderStatus.Witness, _) => members.IsWitness(answer.Node),
-        (OrderStatus.NotMember, _) => !members.IsMember(answer.Node),
-        (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(answer.Node) && !members.IsVoter(answer.Node),
-        (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(answer.Node)?.Address == answer.Address,
+        (OrderStatus.Witness, _) => members.IsWitness(response.Node),
+        (OrderStatus.NotMember, _) => !members.IsMember(response.Node),
+        (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(response.Node) && !members.IsVoter(response.Node),
+        (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(response.Node)?.Address == response.Address,
         (OrderStatus.LastVoter, var order) => IsShortOfServers(order, members),
-        (OrderStatus.OtherAddress, var order) => order.Address != answer.Address,
+        (OrderStatus.OtherAddress, var order) => order.Address != response.Address,
         _ => false,
     };
 

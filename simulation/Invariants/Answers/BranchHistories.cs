@@ -13,7 +13,7 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
     /// <summary>The first process ID for repeated writes, which is above the IDs of clients and threads.</summary>
     private const long FirstProcess = 1_000_000;
 
-    private readonly Dictionary<int, (HistoryEvent Invoke, LogPosition Source)> _answers = [];
+    private readonly Dictionary<int, (HistoryEvent Invoke, LogPosition Source)> _responses = [];
     private readonly List<(HistoryEvent Invoke, LogPosition Source)> _repeated = [];
 
     public IEnumerable<History> All => branches.HasForked ? branches.All.Select(Of) : [history.ToHistory()];
@@ -22,7 +22,7 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
     /// Records that the next event completes the operation of <paramref name="process"/>, with a response from the state after the entry at
     /// <paramref name="source"/>.
     /// </summary>
-    public void BeforeAnswer(long process, LogPosition source) => _answers[history.Events.Count] = (history.InvokeOf(process), source);
+    public void BeforeResponse(long process, LogPosition source) => _responses[history.Events.Count] = (history.InvokeOf(process), source);
 
     /// <summary>
     /// Records a write that is sent with a sequence number that an entry has already used. It is rejected on every branch that contains that entry, and only on
@@ -36,22 +36,22 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
     private History Of(CommittedStates branch)
     {
         // Responses that clients receive after a branch was discarded say nothing about that branch.
-        int count = branch == branches.Current ? history.Events.Count : _answers
-            .Where(answer => branch.Contains(answer.Value.Source) && !branches.Current.Contains(answer.Value.Source))
-            .Select(answer => answer.Key + 1).DefaultIfEmpty().Max();
+        int count = branch == branches.Current ? history.Events.Count : _responses
+            .Where(response => branch.Contains(response.Value.Source) && !branches.Current.Contains(response.Value.Source))
+            .Select(response => response.Key + 1).DefaultIfEmpty().Max();
         List<HistoryEvent> events = [.. history.Events.Take(count)];
         var invokes = new Dictionary<long, int>();
         for (int at = 0; at < count; at++)
         {
             if (events[at].Type == HistoryEventType.Invoke) invokes[events[at].Process] = at;
-            if (!_answers.TryGetValue(at, out (HistoryEvent Invoke, LogPosition Source) answer) || branch.Contains(answer.Source)) continue;
-            HistoryEventType type = answer.Invoke.Function == HistoryFunction.Read ? HistoryEventType.Fail : HistoryEventType.Info;
-            events[invokes[answer.Invoke.Process]] = answer.Invoke;
-            events[at] = answer.Invoke with { Type = type, TimeNanoseconds = events[at].TimeNanoseconds };
+            if (!_responses.TryGetValue(at, out (HistoryEvent Invoke, LogPosition Source) response) || branch.Contains(response.Source)) continue;
+            HistoryEventType type = response.Invoke.Function == HistoryFunction.Read ? HistoryEventType.Fail : HistoryEventType.Info;
+            events[invokes[response.Invoke.Process]] = response.Invoke;
+            events[at] = response.Invoke with { Type = type, TimeNanoseconds = events[at].TimeNanoseconds };
         }
 
         // The branch's history may end between an invocation and the response that rewrote it.
-        foreach ((int at, (HistoryEvent invoke, _)) in _answers)
+        foreach ((int at, (HistoryEvent invoke, _)) in _responses)
         {
             if (at >= count && invokes.TryGetValue(invoke.Process, out int last) && events[last].TimeNanoseconds == invoke.TimeNanoseconds
                 && events.FindLastIndex(happened => happened.Process == invoke.Process) == last) events[last] = invoke;

@@ -31,17 +31,17 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     /// <summary>Checks that a reader is never told that a revision which it has already received lies in the future, however far its node lags.</summary>
     public void AskAtAcknowledged(PublishedRoot root, long revision, ReadConsistency consistency)
     {
-        StoreResponse answer = QueryReader.Execute(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
-        if (answer.MayBeOutdated && default(Admission).After(answer, consistency) == AfterRead.Answer)
-            throw new ViolationException($"PAST {who} reads at its own revision {revision}, but gets {answer.Status} at index {answer.AppliedIndex}");
+        StoreResponse actual = QueryReader.Execute(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
+        if (actual.MayBeOutdated && default(Admission).After(actual, consistency) == AfterRead.Respond)
+            throw new ViolationException($"PAST {who} reads at its own revision {revision}, but gets {actual.Status} at index {actual.AppliedIndex}");
     }
 
-    public void Judge(StoreQuery query, StoreResponse answer)
+    public void Judge(StoreQuery query, StoreResponse actual)
     {
-        ModelState state = states.At(answer.AppliedIndex).Store;
-        if (answer.Status == StoreStatus.Compacted && answer.CompactRevision > state.CompactRevision && answer.CompactRevision <= CompactedTo) return;
+        ModelState state = states.At(actual.AppliedIndex).Store;
+        if (actual.Status == StoreStatus.Compacted && actual.CompactRevision > state.CompactRevision && actual.CompactRevision <= CompactedTo) return;
         Compare(
-            answer.AppliedIndex, $"revision {answer.StoreRevision}, compacted to {answer.CompactRevision}: {Shown(query, answer)}",
+            actual.AppliedIndex, $"revision {actual.StoreRevision}, compacted to {actual.CompactRevision}: {Shown(query, actual)}",
             $"revision {(state.HasHistory ? state.Revision : state.Index)}, compacted to {state.CompactRevision}: {Expected(query, state)}");
     }
 
@@ -50,10 +50,10 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     public TxnResult? ReadResult(PublishedRoot root, Txn transaction, StoreReply reply)
     {
         var outcome = new TxnOutcome(transaction, reply);
-        StoreResponse answer = QueryReader.Execute(root, new StoreQuery.Ranges(outcome.Reads));
-        if (answer.Status == StoreStatus.Compacted && outcome.Reads.Any(read => read.Options.Revision < CompactedTo)) return null;
-        TxnResult? result = answer.Status == StoreStatus.Ok ? outcome.ToResult(answer.Pages) : null;
-        Compare(reply.Index, result is null ? $"{answer.Status}" : Join(Responses(result)), Join(states.At(reply.Index).Store.Responses));
+        StoreResponse actual = QueryReader.Execute(root, new StoreQuery.Ranges(outcome.Reads));
+        if (actual.Status == StoreStatus.Compacted && outcome.Reads.Any(read => read.Options.Revision < CompactedTo)) return null;
+        TxnResult? result = actual.Status == StoreStatus.Ok ? outcome.ToResult(actual.Pages) : null;
+        Compare(reply.Index, result is null ? $"{actual.Status}" : Join(Responses(result)), Join(states.At(reply.Index).Store.Responses));
         return result;
     }
 
@@ -69,12 +69,12 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         return (response.Nested is { } nested ? Responses(nested) : []).Prepend(own);
     });
 
-    private static string Shown(StoreQuery query, StoreResponse answer) => query switch
+    private static string Shown(StoreQuery query, StoreResponse actual) => query switch
     {
-        _ when answer.Status != StoreStatus.Ok => $"{answer.Status}",
-        StoreQuery.Ranges => Join(answer.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
-        StoreQuery.Evaluate evaluate => $"{answer.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, answer.Reply).ToResult(answer.Pages)))}",
-        _ => Join(answer.Leases.Select(lease =>
+        _ when actual.Status != StoreStatus.Ok => $"{actual.Status}",
+        StoreQuery.Ranges => Join(actual.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
+        StoreQuery.Evaluate evaluate => $"{actual.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, actual.Reply).ToResult(actual.Pages)))}",
+        _ => Join(actual.Leases.Select(lease =>
             TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds, lease.KeyCount, lease.Keys.Select(ModelState.Text), lease.Owner))),
     };
 

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 internal sealed class RejectionChecker
 {
     private readonly Dictionary<PayloadId, Retries> _byPayload = [];
-    private readonly Dictionary<long, (Retries Retries, int Attempt)> _unanswered = [];
+    private readonly Dictionary<long, (Retries Retries, int Attempt)> _pending = [];
     private readonly Dictionary<LogPosition, (Retries Retries, int EarlierAttempts)> _uncommitted = [];
 
     /// <summary>Records that an attempt from a client's session has arrived at a node.</summary>
@@ -20,13 +20,13 @@ internal sealed class RejectionChecker
     {
         if (IdOf(payload) is not { } id) return;
         if (!_byPayload.TryGetValue(id, out Retries? retries)) _byPayload.Add(id, retries = new Retries(client));
-        _unanswered.Add(request, (retries, retries.Statuses.Count));
+        _pending.Add(request, (retries, retries.Statuses.Count));
         retries.Statuses.Add(CommandStatus.Unknown);
     }
 
-    public void OnAnswered(long request, CommandStatus status)
+    public void OnResponded(long request, CommandStatus status)
     {
-        if (!_unanswered.Remove(request, out (Retries Retries, int Attempt) asked)) return;
+        if (!_pending.Remove(request, out (Retries Retries, int Attempt) asked)) return;
         asked.Retries.Statuses[asked.Attempt] = status;
         Check(asked.Retries);
     }

@@ -37,7 +37,7 @@ internal sealed class RoundChecker(int nodeCount)
     /// <param name="position">The node's position.</param>
     /// <param name="node">The node.</param>
     /// <param name="askedAt">The time at which the request arrived.</param>
-    public void OnAnswered(int position, Node node, TimeSpan askedAt)
+    public void OnResponded(int position, Node node, TimeSpan askedAt)
     {
         Look(position, node);
         if (ReignOf(position, node) is not { } reign || node.Raft.IsAlone || reign.Since >= askedAt || reign.AloneAt >= askedAt) return;

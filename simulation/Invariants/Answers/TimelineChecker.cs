@@ -47,11 +47,11 @@ internal sealed class TimelineChecker
 
     private void JudgeTime(TimeSearch search, long dateMs)
     {
-        TimeResponse answer = search.RevisionAt(dateMs);
+        TimeResponse response = search.RevisionAt(dateMs);
         long? truth = RevisionAt(dateMs);
-        if (answer.Verdict == TimeResultKind.Exact ? answer.Revision != truth : truth is not null && dateMs % 1000 == 0)
-            throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, but the timeline says {answer}");
-        foreach (long nearestMs in (ReadOnlySpan<long>)[answer.EarlierMs, answer.LaterMs])
+        if (response.Verdict == TimeResultKind.Exact ? response.Revision != truth : truth is not null && dateMs % 1000 == 0)
+            throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, but the timeline says {response}");
+        foreach (long nearestMs in (ReadOnlySpan<long>)[response.EarlierMs, response.LaterMs])
         {
             if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Verdict != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
                 throw new ViolationException($"TIME the rejection of {dateMs} suggests {nearestMs}, for which the timeline says {nearest}");

@@ -92,8 +92,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
 
     private void OnPreVote(in ReceivedFrame heard, in RoleState before)
     {
-        PreVoteResponse answer = heard.As<PreVoteResponse>();
-        if (answer.Granted && answer.Term == before.Term + 1 && answer.Candidate == raft.Identity) _granted.Add(heard.From);
+        PreVoteResponse response = heard.As<PreVoteResponse>();
+        if (response.Granted && response.Term == before.Term + 1 && response.Candidate == raft.Identity) _granted.Add(heard.From);
     }
 
     private void OnElection(bool isInvited)

@@ -31,9 +31,9 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     public void OnRead(ulong token, ReadConsistency consistency) =>
         _open.Add(new Open(token, TimeSpan.MinValue) { HasRoom = consistency != ReadConsistency.Eventual && node.PendingReads < options.PendingReadsMax });
 
-    public void OnAnswered(ulong token, bool isServed = false, bool isOverloaded = false)
+    public void OnResponded(ulong token, bool isServed = false, bool isOverloaded = false)
     {
-        reads.OnAnswered(token, isServed);
+        reads.OnResponded(token, isServed);
         int at = 0;
         while (at < _open.Count && _open[at].Token != token) at++;
         if (at == _open.Count) return;

@@ -59,7 +59,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
         raft.Membership, (Checker: this, Since: since, Surely: surely), static (asked, member) => asked.Checker.IsHeard(member, asked.Since, asked.Surely));
 
     private bool IsHeard(in Member member, TimeSpan since, bool surely) =>
-        member.Id == raft.Id || (peers.Find(member.Id) is { } peer && (surely ? peer.Progress.Counts && peer.AnsweredAt > since : peer.HeardAt > since));
+        member.Id == raft.Id || (peers.Find(member.Id) is { } peer && (surely ? peer.Progress.Counts && peer.RespondedAt > since : peer.HeardAt > since));
 
     private ViolationException Dear(string what) => new($"TERM {raft.Id} {what}, in term {raft.Term}");
 

@@ -11,7 +11,7 @@ internal sealed class PeerView(PeerProgress progress, TimeSpan since)
     public PeerProgress Progress => progress;
 
     /// <summary>When the peer's last valid response arrived.</summary>
-    public TimeSpan AnsweredAt { get; set; } = since;
+    public TimeSpan RespondedAt { get; set; } = since;
 
     /// <summary>When any frame last arrived in the peer's name.</summary>
     public TimeSpan HeardAt { get; set; } = since;

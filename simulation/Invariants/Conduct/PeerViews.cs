@@ -52,12 +52,12 @@ internal sealed class PeerViews(RaftNode raft)
         // A leader on a stale copy of its directory can receive responses for rounds that it has forgotten.
         long round = heard.Round;
         peer.IsDoubtful |= round < 0 || round > raft.Round || !peer.Progress.Counts;
-        if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.AnsweredAt = now;
+        if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.RespondedAt = now;
     }
 
-    private void OnAccepted(PeerView peer, in AppendAccepted answer)
+    private void OnAccepted(PeerView peer, in AppendAccepted response)
     {
-        peer.IsDoubtful |= answer.Recovery != 0;
-        if (raft.Log.Contains(answer.Match)) peer.Acknowledged = Math.Max(peer.Acknowledged, answer.Match.Index);
+        peer.IsDoubtful |= response.Recovery != 0;
+        if (raft.Log.Contains(response.Match)) peer.Acknowledged = Math.Max(peer.Acknowledged, response.Match.Index);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     private readonly Dictionary<long, long> _rounds = [];
 
     /// <summary>For each peer, the number of arrivals that preceded the latest round to which it has responded.</summary>
-    private readonly Dictionary<NodeId, long> _answered = [];
+    private readonly Dictionary<NodeId, long> _respondedRounds = [];
 
     /// <summary>The peers that have announced that they support endorsements.</summary>
     private readonly HashSet<NodeId> _takeEndorsements = [];
@@ -78,7 +78,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         }
         else if (_confirmed < _arrivals && heard.IsOfFollower && heard.Term == _raft.Term && _rounds.TryGetValue(Math.Abs(heard.Round), out long before))
         {
-            _answered[heard.From] = Math.Max(_answered.GetValueOrDefault(heard.From), before);
+            _respondedRounds[heard.From] = Math.Max(_respondedRounds.GetValueOrDefault(heard.From), before);
         }
 
         Look();
@@ -114,7 +114,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     }
 
     /// <summary>Checks the response to a request. Requests other than reads are ignored.</summary>
-    public void OnAnswered(ulong token, bool isServed)
+    public void OnResponded(ulong token, bool isServed)
     {
         int at = 0;
         while (at < _reads.Count && _reads[at].Token != token) at++;
@@ -180,10 +180,10 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private void Confirm(Membership members)
     {
-        while (_confirmed < _arrivals && Majorities.Agree(members, this, static (checker, member) => checker.HasAnsweredNext(member.Id))) _confirmed++;
+        while (_confirmed < _arrivals && Majorities.Agree(members, this, static (checker, member) => checker.HasRespondedToNextRound(member.Id))) _confirmed++;
     }
 
-    private bool HasAnsweredNext(NodeId member) => member == node.Id || _answered.GetValueOrDefault(member) > _confirmed;
+    private bool HasRespondedToNextRound(NodeId member) => member == node.Id || _respondedRounds.GetValueOrDefault(member) > _confirmed;
 
     private bool IsConfirmedHere(in Arrival arrival)
     {

@@ -24,7 +24,7 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <param name="vote">The vote that the node reports having responded with, if the frame came from a candidate.</param>
     public void OnFrame(in ReceivedFrame heard, in RoleState before, VoteAnswered? vote)
     {
-        MessageKind? answer = heard.Kind switch
+        MessageKind? response = heard.Kind switch
         {
             _ when heard.IsOfLeader && heard.Term < before.Term => MessageKind.StaleTerm,
             _ when heard.IsOfLeader && raft.IsAbandoned => MessageKind.RecoveryNotice,
@@ -38,7 +38,7 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
             MessageKind.ForwardedCommand when !raft.IsLeader => MessageKind.ForwardedResult,
             _ => null,
         };
-        if (answer is { } kind && _sentAtOnce != (heard.From, kind)) _owed.Add((heard.From, kind));
+        if (response is { } kind && _sentAtOnce != (heard.From, kind)) _owed.Add((heard.From, kind));
     }
 
     public void OnSent(NodeId target, MessageKind kind)

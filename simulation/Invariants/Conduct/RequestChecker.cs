@@ -32,7 +32,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// <param name="token">The request's token.</param>
     /// <param name="isFailed">Whether the response says that there is no leader, or that the outcome is unknown.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnAnswered(ulong token, bool isFailed, TimeSpan now)
+    public void OnResponded(ulong token, bool isFailed, TimeSpan now)
     {
         if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
 

@@ -87,7 +87,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     {
         NodeId id = peer.Progress.Id;
         bool mayLead = _raft.Membership.Find(id) is { IsVoter: true, IsWitness: false } && !peer.IsDoubtful && !IsRecent(_excludedAt, id, now);
-        bool isCurrent = peer.Acknowledged == _raft.Log.LastIndex && now - peer.AnsweredAt < Bounds.TooShort(options) / 2 && isConnected(id);
+        bool isCurrent = peer.Acknowledged == _raft.Log.LastIndex && now - peer.RespondedAt < Bounds.TooShort(options) / 2 && isConnected(id);
         bool mayBeFull = _fullDisks.TryGetValue(id, out (long Term, TimeSpan At) full) && now - full.At < LongTime;
 
         // A follower that is sent a snapshot although its log is complete has a corrupted state.

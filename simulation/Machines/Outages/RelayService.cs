@@ -22,7 +22,7 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
     private RelayService()
         : base(new Tally(0, 0, 0))
     {
-        AddCommand<Order, long>((tally, _, context) => (tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsAnswer: true, context), tally.Sent)).Expose();
+        AddCommand<Order, long>((tally, _, context) => (tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsResponse: true, context), tally.Sent)).Expose();
         AddCommand<Deliver, long>((tally, deliver, context) => (Take(tally, deliver.Parcel, context), tally.Taken));
         AddEvent<Parcel>();
         AddTimer<Ticked>((tally, _, context) => Tick(tally, context));
@@ -42,23 +42,23 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
     /// <summary>Returns the command with which a handler forwards an event, using the event's position as the idempotency key.</summary>
     public static byte[] DeliveryOf(Parcel parcel, StoredEvent stored) => Codec.Encode(new Deliver(parcel), idempotencyKey: $"{stored.Position}");
 
-    private static Tally Send(Tally tally, bool wantsAnswer, ApplyContext context)
+    private static Tally Send(Tally tally, bool wantsResponse, ApplyContext context)
     {
-        context.Emit(new Parcel(tally.Sent + 1, wantsAnswer));
+        context.Emit(new Parcel(tally.Sent + 1, wantsResponse));
         return tally with { Sent = tally.Sent + 1 };
     }
 
     private static Tally Tick(Tally tally, ApplyContext context)
     {
         context.Schedule("tick", TickPause, new Ticked());
-        return Send(tally, wantsAnswer: true, context);
+        return Send(tally, wantsResponse: true, context);
     }
 
     private static Tally Take(Tally tally, Parcel parcel, ApplyContext context)
     {
         if (parcel.Number != tally.Taken + 1) return tally with { Stray = parcel.Number };
         tally = tally with { Taken = parcel.Number };
-        return !parcel.WantsAnswer ? tally : tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsAnswer: false, context);
+        return !parcel.WantsAnswer ? tally : tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsResponse: false, context);
     }
 
     /// <param name="Sent">The number of parcels that this service has emitted.</param>

@@ -68,7 +68,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         IsService = true,
         MayRequireAuthentication = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
-        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => Answer(dice), KnowsKeys: false)),
+        Responders = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => CreateResponse(dice), KnowsKeys: false)),
     };
 
     /// <summary>
@@ -147,7 +147,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     }
 
     /// <summary>Generates the response to an external call. Each attempt gets a different one, so a response that reaches the wrong call is noticed.</summary>
-    private static Receipt Answer(Dice dice) =>
+    private static Receipt CreateResponse(Dice dice) =>
         dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : new(dice.Next(1_000_000), Fee: dice.Pick(0, 0, 30));
 
     private static void Schedule(Alarm alarm, ApplyContext context)

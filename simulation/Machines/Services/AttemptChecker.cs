@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// <param name="term">The term that the node leads.</param>
 internal sealed class AttemptChecker(long term)
 {
-    private readonly HashSet<CallId> _answered = [];
+    private readonly HashSet<CallId> _callsWithOutcome = [];
     private readonly HashSet<CallId> _inherited = [];
     private readonly HashSet<CallId> _givenUp = [];
     private readonly List<(PendingCall Call, TimeSpan DueAt)> _waiting = [];
@@ -32,7 +32,7 @@ internal sealed class AttemptChecker(long term)
     public AttemptChecker ForNextTenure()
     {
         var next = new AttemptChecker(term);
-        next._answered.UnionWith(_answered);
+        next._callsWithOutcome.UnionWith(_callsWithOutcome);
         next._givenUp.UnionWith(_givenUp);
         return next;
     }
@@ -53,7 +53,7 @@ internal sealed class AttemptChecker(long term)
 
     public void OnOutcome(PendingCall call)
     {
-        _answered.Add(call.Id);
+        _callsWithOutcome.Add(call.Id);
         _ownFailures.Remove(call.Message);
     }
 
@@ -64,7 +64,7 @@ internal sealed class AttemptChecker(long term)
     public void OnAttempt(PendingCall call, PendingCalls pending, Func<PendingCall, bool> isOverdue, TimeSpan now)
     {
         if (_givenUp.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made by the leader that is giving it up");
-        if (_answered.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made again by the leader that has its outcome");
+        if (_callsWithOutcome.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made again by the leader that has its outcome");
         _waiting.RemoveAll(waiting => pending.Find(waiting.Call.Id) is null);
         if (!_waiting.Exists(waiting => waiting.Call.Id == call.Id)) return;
         if (_waiting.Find(waiting => waiting.Call.Id == call.Id).DueAt is var dueAt && now < dueAt)
@@ -95,7 +95,7 @@ internal sealed class AttemptChecker(long term)
     /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
-        if (_answered.Contains(id)) throw Wrong($"the call {id.Key} is given up by the leader that has its outcome");
+        if (_callsWithOutcome.Contains(id)) throw Wrong($"the call {id.Key} is given up by the leader that has its outcome");
         _givenUp.Add(id);
     }
 

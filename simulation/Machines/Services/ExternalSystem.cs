@@ -29,19 +29,19 @@ internal sealed class ExternalSystem(MachineDefinition own)
     /// <param name="dice">The source of randomness for the response.</param>
     public ServiceCommand.EndCall Ask(ServiceCore service, CallType type, PendingCall call, Dice dice)
     {
-        CallResponder answerer = own.Answerers[type.Name];
+        CallResponder responder = own.Responders[type.Name];
         CallType newest = own.CreateOld is null ? type : (CallType)NewestMessages.Find(type.Name)!;
         if (!_first.TryGetValue((type.Name, call.Id.Key), out ServiceCommand.EndCall? end))
         {
-            end = CarryOut(answerer, newest, call, dice);
-            if (answerer.KnowsKeys) _first = _first.Add((type.Name, call.Id.Key), end);
+            end = CarryOut(responder, newest, call, dice);
+            if (responder.KnowsKeys) _first = _first.Add((type.Name, call.Id.Key), end);
         }
 
         if (end.Outcome == CallOutcome.Answered && type.ReplyFormat!.Type != newest.ReplyFormat!.Type)
         {
             // An older handler reads the same response, and ignores the members that it does not know.
             byte[] sent = newest.ReplyFormat.WritePlain(newest.ReplyFormat.Read(end.Body.Span));
-            end = type.Answered(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.ReplyFormat.Type)));
+            end = type.EndWithResponse(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.ReplyFormat.Type)));
         }
 
         _given = _given.Add((call.Id, end.Outcome, Encoding.UTF8.GetString(end.Body.Span)));
@@ -50,14 +50,14 @@ internal sealed class ExternalSystem(MachineDefinition own)
 
     public bool HasGiven(CallId id, CallOutcome outcome, ReadOnlySpan<byte> body) => _given.Contains((id, outcome, Encoding.UTF8.GetString(body)));
 
-    private ServiceCommand.EndCall CarryOut(CallResponder answerer, CallType type, PendingCall call, Dice dice)
+    private ServiceCommand.EndCall CarryOut(CallResponder responder, CallType type, PendingCall call, Dice dice)
     {
         try
         {
             object request = type.Format.Read(call.Json)!;
-            object? answer = answerer.Answer(dice, request);
-            Effects = Effects.Add(new CallEffect(call.Id.Key, request, answer));
-            return type.Answered(call, answer);
+            object? response = responder.Respond(dice, request);
+            Effects = Effects.Add(new CallEffect(call.Id.Key, request, response));
+            return type.EndWithResponse(call, response);
         }
         catch (CallFailedException forGood)
         {

@@ -20,7 +20,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
     }
 
     /// <summary>Returns the response to an external call, or null for a timer or for a call that has no response.</summary>
-    public object? AnswerIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.ReplyFormat!.Read(kept.Body.Span) : null;
+    public object? ResponseIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.ReplyFormat!.Read(kept.Body.Span) : null;
 
     /// <param name="command">See <see cref="CallText"/>.</param>
     /// <param name="reply">A <see cref="ServiceReply"/>.</param>
@@ -28,10 +28,10 @@ internal sealed class ServiceCodec(IServiceHolder holder)
     {
         ServiceCommand.Call call = CallText.Read(command);
         MessageType type = _messages.Find(call.Message)!;
-        ServiceReply answer = ServiceReply.TryRead(reply)!.Value;
+        ServiceReply response = ServiceReply.TryRead(reply)!.Value;
         object? decoded = type.Format.Read(call.Json.Span);
-        return answer.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.ReplyFormat?.Read(answer.Body.Span), Failure: null)
-            : answer.Status == ServiceStatus.Failed ? new(decoded, Reply: null, answer.Text)
-            : new(decoded, Reply: null, $"{answer.Status}") { ReachedHandler = false };
+        return response.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.ReplyFormat?.Read(response.Body.Span), Failure: null)
+            : response.Status == ServiceStatus.Failed ? new(decoded, Reply: null, response.Text)
+            : new(decoded, Reply: null, $"{response.Status}") { ReachedHandler = false };
     }
 }

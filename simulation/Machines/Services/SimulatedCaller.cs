@@ -33,7 +33,7 @@ internal sealed class SimulatedCaller
     private readonly RetryBackoff _pauses;
     private readonly StepLimits _limits;
     private readonly List<Attempt> _attempts = [];
-    private readonly HashSet<CallId> _answered = [];
+    private readonly HashSet<CallId> _callsWithOutcome = [];
     private AttemptChecker _checker = new(term: 0);
     private DeterministicRandom _random;
 
@@ -65,7 +65,7 @@ internal sealed class SimulatedCaller
     public static ExternalSystemOutage OutageOf(RunPlan plan) => ExternalSystemOutage.Draw(plan, OutageChance);
 
     /// <summary>Whether an attempt of this process has returned an outcome for a call.</summary>
-    public bool HasOutcome(CallId id) => _answered.Contains(id);
+    public bool HasOutcome(CallId id) => _callsWithOutcome.Contains(id);
 
     /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
@@ -182,7 +182,7 @@ internal sealed class SimulatedCaller
         if (attempt.Arrives && (attempt.End is null || Befalls(RepeatChance))) Ask(attempt);
         if (attempt.Arrives && attempt.Returns)
         {
-            _answered.Add(tried.Call.Id);
+            _callsWithOutcome.Add(tried.Call.Id);
             attempt.Checker.OnOutcome(tried.Call);
             queue.OnOutcome(tried, attempt.End!, Now);
             Propose(attempt);

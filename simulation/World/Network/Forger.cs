@@ -94,12 +94,12 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
 
                 break;
             default:
-                WriteAnswer(what, term, by);
+                WriteResponse(what, term, by);
                 break;
         }
     }
 
-    private void WriteAnswer(Forgery what, long term, long by)
+    private void WriteResponse(Forgery what, long term, long by)
     {
         long last = _hearer.Log.LastIndex;
         switch (what)

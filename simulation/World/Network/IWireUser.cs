@@ -9,5 +9,5 @@ internal interface IWireUser
 
     void OnClosed(SimulatedWire wire);
 
-    void OnAnswer(Request request, SimulatedWire wire, Answer answer);
+    void OnResponse(Request request, SimulatedWire wire, NodeResponse response);
 }

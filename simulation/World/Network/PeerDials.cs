@@ -33,9 +33,9 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     {
         ref Connection connection = ref _connections[node.Position, peer];
         SimulatedNode other = world.Nodes[peer];
-        if (connection.Life == other.Life + 1 || !IsAskedAgain(node, other)) return connection.Answer;
+        if (connection.Life == other.Life + 1 || !IsAskedAgain(node, other)) return connection.PeerIncarnation;
         connection = IsOpen(node, other) ? new Connection(other.Life + 1, other.Node!.Raft.Incarnation) : default;
-        return connection.Answer;
+        return connection.PeerIncarnation;
     }
 
     private bool IsAskedAgain(SimulatedNode node, SimulatedNode peer)
@@ -51,6 +51,6 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
         && world.Addresses.Reaches(node.Position, peer.Position);
 
     /// <param name="Life">The one-based number of the peer process that responded, or 0 if there is no connection.</param>
-    /// <param name="Answer">The incarnation of its data directory that the peer reported.</param>
-    private readonly record struct Connection(int Life, Incarnation Answer);
+    /// <param name="PeerIncarnation">The incarnation of its data directory that the peer reported.</param>
+    private readonly record struct Connection(int Life, Incarnation PeerIncarnation);
 }

@@ -108,7 +108,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     }
 
     /// <summary>Returns when a response that is sent now arrives at the client, or null if it never does.</summary>
-    public TimeSpan? ArrivalOfAnswer(long number)
+    public TimeSpan? ResponseArrivalTime(long number)
     {
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Open) return null;
@@ -118,10 +118,10 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     }
 
     /// <summary>Delivers a response to the client, if the connection is still open.</summary>
-    public void OnAnswer(Request request, Answer answer)
+    public void OnResponse(Request request, NodeResponse response)
     {
         SimulatedWire wire = Of(request.Wire);
-        if (wire.State == WireState.Open) wire.User.OnAnswer(request, wire, answer);
+        if (wire.State == WireState.Open) wire.User.OnResponse(request, wire, response);
     }
 
     /// <summary>Handles the end of a process, with or without a power loss. The node still has the incarnation number of that process.</summary>

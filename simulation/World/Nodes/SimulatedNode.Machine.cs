@@ -29,7 +29,7 @@ internal sealed partial class SimulatedNode
     private (ServiceCore? Service, SimulatedCaller? Caller, Action? Run) _host;
 
     /// <summary>The tokens of the application's submitted commands that the node has not responded to yet.</summary>
-    private readonly HashSet<ulong> _unansweredOfHost = [];
+    private readonly HashSet<ulong> _pendingHostTokens = [];
     private ulong _lastOfHost = OfNobody;
 
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
@@ -89,7 +89,7 @@ internal sealed partial class SimulatedNode
         ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
         if (sender is not null) Running.Machines!.Feeds.Mark(payload, sender);
         _conduct!.Begin(Now);
-        _unansweredOfHost.Add(++_lastOfHost);
+        _pendingHostTokens.Add(++_lastOfHost);
         Running.SubmitCommand(_lastOfHost, EntryKind.Command, payload, Now);
         return _lastOfHost;
     }
@@ -105,7 +105,7 @@ internal sealed partial class SimulatedNode
     /// <summary>
     /// Returns whether a submitted command has no response yet. The end of the log does not show this, because a command may be queued before it is proposed.
     /// </summary>
-    public bool IsInProgress(ulong token) => _unansweredOfHost.Contains(token);
+    public bool IsInProgress(ulong token) => _pendingHostTokens.Contains(token);
 
     private void BeginApplication()
     {

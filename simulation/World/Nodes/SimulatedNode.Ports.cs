@@ -121,7 +121,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         if (IsStopping)
         {
-            _world.LoseAnswer(number);
+            _world.LoseResponse(number);
             return;
         }
 
@@ -139,7 +139,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case RequestKind.Operation:
                 _conduct.Deadlines.OnOperation((ulong)number, Now + request.Patience);
-                _operations!.Submit(new HostOperation(request.Payload, request.Patience, (outcome, reply) => AnswerOperation(number, outcome, reply))
+                _operations!.Submit(new HostOperation(request.Payload, request.Patience, (outcome, reply) => RespondToOperation(number, outcome, reply))
                 {
                     Fence = request.Fence,
                     CancelAfter = request.CancelAfter,
@@ -201,9 +201,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// </summary>
     public bool AcceptLoss(NodeId[] givenUp)
     {
-        LossAnswer answer = Running.AcceptLoss(Now, givenUp);
+        LossAnswer response = Running.AcceptLoss(Now, givenUp);
         OnInput();
-        return answer.Outcome == LossOutcome.Accepted;
+        return response.Outcome == LossOutcome.Accepted;
     }
 
     public void AskForRead(ReadConsistency consistency)
@@ -305,7 +305,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// Delivers the result of an archive job. As in production, a backup that failed because of a state machine is followed by a snapshot, which halts that
     /// state machine.
     /// </summary>
-    public void OnArchiveAnswer(SimulatedArchiveTask task)
+    public void OnArchiveResponse(SimulatedArchiveTask task)
     {
         _conduct!.Begin(Now);
         _world.Archive!.Checker.OnJobResult(this, task.Job);
@@ -412,18 +412,18 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         CountEffect();
-        _unansweredOfHost.Remove(token);
+        _pendingHostTokens.Remove(token);
 
         // A single node rejects a write that needs a value which it has just failed to read.
         bool mayReject = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
-        _conduct!.Requests.OnAnswered(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+        _conduct!.Requests.OnResponded(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
         bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
-        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
+        _conduct.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
-        _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
+        _world.Respond(this, (long)token, new NodeResponse { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
     }
 
@@ -435,29 +435,29 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);
     }
 
-    private void AnswerOperation(long number, OperationOutcome outcome, byte[] reply)
+    private void RespondToOperation(long number, OperationOutcome outcome, byte[] reply)
     {
-        _conduct!.Deadlines.OnAnswered((ulong)number);
+        _conduct!.Deadlines.OnResponded((ulong)number);
         if (outcome == OperationOutcome.Applied && _world.RequestOf(number).Fence != 0) _world.Contents.Add(Quantity.FencedOperations);
-        _world.Answer(this, number, new Answer { Outcome = outcome, Reply = reply });
+        _world.Respond(this, number, new NodeResponse { Outcome = outcome, Reply = reply });
     }
 
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
         CountEffect();
-        _conduct!.Requests.OnAnswered(token, isFailed: status == ReadStatus.NoLeader, Now);
-        _conduct.Deadlines.OnAnswered(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
+        _conduct!.Requests.OnResponded(token, isFailed: status == ReadStatus.NoLeader, Now);
+        _conduct.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
         if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
         // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
-        if (status != ReadStatus.Ready) _world.Answer(this, (long)token, new Answer { ReadStatus = status });
-        else if (HasDiverged || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseAnswer((long)token);
-        else AnswerRead((long)token, appliedIndex);
+        if (status != ReadStatus.Ready) _world.Respond(this, (long)token, new NodeResponse { ReadStatus = status });
+        else if (HasDiverged || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseResponse((long)token);
+        else RespondToRead((long)token, appliedIndex);
     }
 
-    private void AnswerRead(long number, long appliedIndex)
+    private void RespondToRead(long number, long appliedIndex)
     {
         Request request = _world.RequestOf(number);
         if (request.Consistency != ReadConsistency.Eventual) _world.Directories.OnServed(this);
@@ -466,12 +466,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // abandoned.
         if (Running.Raft.HoldsLeaseAt(Now)) _leasedAt = _world.Queue.Now;
         if (request.Consistency == ReadConsistency.Linearizable || (request.Consistency == ReadConsistency.Lease && _leasedAt < _world.AskedAt(number)))
-            Home.Rounds.OnAnswered(Position, Running, _world.AskedAt(number));
-        Answer shown = Show(request, appliedIndex);
+            Home.Rounds.OnResponded(Position, Running, _world.AskedAt(number));
+        NodeResponse shown = Show(request, appliedIndex);
 
         // An eventual read on this node returns the data of another cluster, which cannot be checked against this one.
-        if (HasForeignDirectory) _world.LoseAnswer(number);
-        else _world.Answer(this, number, shown);
+        if (HasForeignDirectory) _world.LoseResponse(number);
+        else _world.Respond(this, number, shown);
     }
 
     void INodeObserver.OnEvent(NodeEvent happened)
@@ -540,7 +540,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     }
 
     /// <summary>Builds the response to a read from the newest published state.</summary>
-    private Answer Show(Request request, long appliedIndex)
+    private NodeResponse Show(Request request, long appliedIndex)
     {
         KeyValueView view = View();
 
@@ -551,11 +551,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             var page = new List<KeyValueRecord>();
             bool hasMore = view.Scan(Encoding.UTF8.GetBytes(request.Key), default, FirstPageMax, page);
-            return new Answer { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
+            return new NodeResponse { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
         }
 
         ReadConsistencyChecker.JudgeValue(Branch, Id, request.Key, view);
-        return new Answer { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, Value = ValueOf(request.Key) };
+        return new NodeResponse { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, Value = ValueOf(request.Key) };
     }
 
     private static Moment? MomentOf(MessageKind sent) => sent switch

@@ -30,7 +30,7 @@ internal sealed partial class SimulatedNode : IStopView
     /// <summary>Whether the process has shut down gracefully, and nothing has been written to the log since. A failed startup may have written to it.</summary>
     private bool IsAsStopped => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
 
-    bool IStopView.IsIdle => !_world.HasUnanswered(Position, Life);
+    bool IStopView.IsIdle => !_world.HasPendingRequest(Position, Life);
 
     bool IStopView.IsConnected(NodeId peer) => _world.Nodes[(int)peer.Value - 1].Node is not null;
 

@@ -18,7 +18,7 @@ public sealed class FillingTests
     {
         var world = new LoneNode();
         Node node = Damaged(world);
-        Answer(node);
+        Respond(node);
         Assert.Equal("1:1 1:2 1:3 1:4 1:5", Positions(node));
         Assert.False(node.Raft.IsRecovering);
     }
@@ -32,10 +32,10 @@ public sealed class FillingTests
         Entry[] given = [Entry(2, 3)];
         var append = new AppendRequest(2, new LogPosition(1, 2), 0, 1, given.Length);
         node.Deliver(Leader, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, append, new(given))), TimeSpan.Zero);
-        Answer(node);
+        Respond(node);
         node.Pump(TimeSpan.Zero);
         world.Persist(node, TimeSpan.Zero);
-        Answer(node);
+        Respond(node);
         node.Pump(TimeSpan.Zero);
         Assert.Equal("1:1 1:2 2:3", Positions(node));
         Assert.True(node.Raft.IsRecovering);
@@ -58,8 +58,8 @@ public sealed class FillingTests
         var append = new AppendRequest(4, new LogPosition(1, 1), 0, 1, given.Length);
         node.Deliver(Leader, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, append, new(given))), TimeSpan.Zero);
         Entry[] lost = [Entry(3, 2)];
-        var answer = new FillAnswer(new LogPosition(3, 3), new LogPosition(1, 1), lost.Length);
-        node.Deliver(Other, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, answer, new(lost))), TimeSpan.Zero);
+        var response = new FillAnswer(new LogPosition(3, 3), new LogPosition(1, 1), lost.Length);
+        node.Deliver(Other, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, response, new(lost))), TimeSpan.Zero);
         node.Pump(TimeSpan.Zero);
         world.Persist(node, TimeSpan.Zero);
         node.Deliver(Leader, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, new Heartbeat(4, 2, 2))), TimeSpan.Zero);
@@ -76,11 +76,11 @@ public sealed class FillingTests
         return start with { HardState = new HardState(1, NodeId.None), Recovery = RecoveryReason.Damaged, Pieces = [[Entry(1, 5)]], MayBeFilled = true };
     });
 
-    private static void Answer(Node node)
+    private static void Respond(Node node)
     {
         Entry[] entries = [Entry(1, 3), Entry(1, 4)];
-        var answer = new FillAnswer(new LogPosition(1, 5), new LogPosition(1, 2), entries.Length);
-        node.Deliver(Other, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, answer, new(entries))), TimeSpan.Zero);
+        var response = new FillAnswer(new LogPosition(1, 5), new LogPosition(1, 2), entries.Length);
+        node.Deliver(Other, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, response, new(entries))), TimeSpan.Zero);
     }
 
     private static string Positions(Node node) =>

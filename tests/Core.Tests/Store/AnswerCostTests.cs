@@ -5,7 +5,7 @@ using static DEngine.Txn;
 namespace DEngine.Core.Tests.StateMachine.Store;
 
 /// <summary>Tests that the optimizations in reads and writes change no result.</summary>
-public sealed class AnswerCostTests
+public sealed class ResponseCostTests
 {
     private readonly StoreDriver _store = new();
 

@@ -85,7 +85,7 @@ public sealed class DigestTests
     public void A_different_reply_gives_a_different_digest()
     {
         var one = new ApplierDriver(new RecordingStateMachine());
-        var other = new ApplierDriver(new Answering());
+        var other = new ApplierDriver(new ReplyingMachine());
         one.Send(0, 0, [1]);
         other.Send(0, 0, [1]);
         Assert.NotEqual(one.Applier.Digest, other.Applier.Digest);
@@ -208,7 +208,7 @@ public sealed class DigestTests
     }
 
     /// <summary>Replies differently from <see cref="RecordingStateMachine"/>.</summary>
-    private sealed class Answering : IStateMachine
+    private sealed class ReplyingMachine : IStateMachine
     {
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => reply.Write("another"u8);
 

@@ -34,10 +34,10 @@ public sealed class HistoryTests
             if (!seen.TryGetValue(revision, out KeyValueEntry[]? then)) continue;
             KeyRange keys = random.Next(3) switch { 0 => key, 1 => KeyRange.Between(key, $"k{random.Next(70):00}"), _ => KeyRange.All };
             var options = new RangeOptions { Revision = revision, Descending = random.Next(2) == 0 };
-            StoreResponse answer = _store.Ask(keys, options);
-            Assert.Equal(revision < _store.Root.Header.CompactRevision ? StoreStatus.Compacted : StoreStatus.Ok, answer.Status);
+            StoreResponse response = _store.Ask(keys, options);
+            Assert.Equal(revision < _store.Root.Header.CompactRevision ? StoreStatus.Compacted : StoreStatus.Ok, response.Status);
             IEnumerable<string> expected = then.Where(entry => keys.Contains(entry.Key.Span)).Select(Describe);
-            if (answer.Status == StoreStatus.Ok) Assert.Equal(options.Descending ? expected.Reverse() : expected, answer.Pages[0].Entries.Select(Describe));
+            if (response.Status == StoreStatus.Ok) Assert.Equal(options.Descending ? expected.Reverse() : expected, response.Pages[0].Entries.Select(Describe));
         }
 
         void Reload()

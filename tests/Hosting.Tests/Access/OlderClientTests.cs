@@ -17,36 +17,36 @@ public sealed class OlderClientTests
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         long revision = await cluster.Any.Client.PutAsync("own/k", "kept");
-        var answers = new Answers();
-        await using NativeConnection connection = await NativeConnection.ConnectAsync("127.0.0.1", cluster.PortOf(1), "", answers, new(), CancellationToken.None);
+        var responses = new ResponseReceiver();
+        await using NativeConnection connection = await NativeConnection.ConnectAsync("127.0.0.1", cluster.PortOf(1), "", responses, new(), CancellationToken.None);
         CommandBuffer put = new KeyValueRequests(100, 100).Put("own/k"u8, "changed"u8);
 
         connection.TrySendCommand(1, EntryKind.RegisterSession, []);
-        Assert.Equal("Applied", await answers.NextAsync());
+        Assert.Equal("Applied", await responses.NextAsync());
         connection.TrySendCommand(2, EntryKind.Command, put.Fill(0, 0, 0).Span);
-        Assert.Equal("Malformed", await answers.NextAsync());
+        Assert.Equal("Malformed", await responses.NextAsync());
         connection.TrySendCommand(3, EntryKind.Command, CallerMark.Trusted.Before(put.Span).Fill(0, 0, 0).Span);
-        Assert.Equal("Malformed", await answers.NextAsync());
+        Assert.Equal("Malformed", await responses.NextAsync());
         connection.TrySendGet(4, ReadConsistency.Eventual, "own/k"u8);
-        Assert.Equal("NoStore 0", await answers.NextAsync());
+        Assert.Equal("NoStore 0", await responses.NextAsync());
         connection.TrySendScan(new ClientScan(5, ReadConsistency.Linearizable, 10), [], []);
-        Assert.Equal("NoStore 0", await answers.NextAsync());
+        Assert.Equal("NoStore 0", await responses.NextAsync());
 
         Assert.Equal(revision, (await cluster.Any.Client.GetAsync("own/k"))?.Revision);
     }
 
-    private sealed class Answers : INativeReceiver
+    private sealed class ResponseReceiver : INativeReceiver
     {
-        private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
+        private readonly Channel<string> _responses = Channel.CreateUnbounded<string>();
 
-        public Task<string> NextAsync() => _answers.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+        public Task<string> NextAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
 
-        public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply) => _answers.Writer.TryWrite($"{result.Status}");
+        public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply) => _responses.Writer.TryWrite($"{result.Status}");
 
-        public void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value) => _answers.Writer.TryWrite($"{result.Status} {value.Length}");
+        public void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value) => _responses.Writer.TryWrite($"{result.Status} {value.Length}");
 
-        public void OnScanResult(in ClientScanResult result, ScanRecords records) => _answers.Writer.TryWrite($"{result.Status} {result.Count}");
+        public void OnScanResult(in ClientScanResult result, ScanRecords records) => _responses.Writer.TryWrite($"{result.Status} {result.Count}");
 
-        public void OnClosed(NativeConnection connection, string reason) => _answers.Writer.TryWrite(reason);
+        public void OnClosed(NativeConnection connection, string reason) => _responses.Writer.TryWrite(reason);
     }
 }

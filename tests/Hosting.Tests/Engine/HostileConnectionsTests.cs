@@ -171,8 +171,8 @@ public sealed class HostileConnectionsTests
             await socket.ConnectAsync(target);
             await socket.SendAsync(bytes);
             socket.Shutdown(SocketShutdown.Send);
-            byte[] answer = new byte[4096];
-            while (await socket.ReceiveAsync(answer) > 0)
+            byte[] response = new byte[4096];
+            while (await socket.ReceiveAsync(response) > 0)
             {
                 // Read until the node closes the connection.
             }

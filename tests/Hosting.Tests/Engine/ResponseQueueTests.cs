@@ -15,8 +15,8 @@ public sealed class ResponseQueueTests
         var queue = new ResponseQueue();
         var second = new TaskCompletionSource();
         var first = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        queue.Add(new Answer(() => first.SetResult(second.Task.Wait(EngineCluster.Patience))));
-        queue.Add(new Answer(second.SetResult));
+        queue.Add(new TestResponse(() => first.SetResult(second.Task.Wait(EngineCluster.Patience))));
+        queue.Add(new TestResponse(second.SetResult));
         queue.Flush();
         Assert.True(await first.Task);
     }
@@ -47,16 +47,16 @@ public sealed class ResponseQueueTests
         using var machine = new WaitingMachine();
         await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20) { StateMachines = { ["own"] = () => machine } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        while (!machine.WasAnswered.Task.IsCompleted)
+        while (!machine.WasCompleted.Task.IsCompleted)
         {
             await engine.StateMachine<WaitingMachine>().ProposeBytesAsync(new byte[1]);
-            machine.OnAnswered();
+            machine.OnResponded();
         }
 
-        Assert.True(await machine.WasAnswered.Task);
+        Assert.True(await machine.WasCompleted.Task);
     }
 
-    private sealed class Answer(Action caller) : IDecidedResponse
+    private sealed class TestResponse(Action caller) : IDecidedResponse
     {
         public void Run() => caller();
     }
@@ -65,16 +65,16 @@ public sealed class ResponseQueueTests
     private sealed class WaitingMachine : IStateMachine, IStateCapture
     {
         private int _applied;
-        private int _answered;
+        private int _responded;
 
-        public TaskCompletionSource<bool> WasAnswered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<bool> WasCompleted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void OnAnswered() => Interlocked.Increment(ref _answered);
+        public void OnResponded() => Interlocked.Increment(ref _responded);
 
         public IStateCapture Capture()
         {
-            if (_applied > 0 && !WasAnswered.Task.IsCompleted)
-                WasAnswered.SetResult(SpinWait.SpinUntil(() => Volatile.Read(ref _answered) == _applied, EngineCluster.Patience));
+            if (_applied > 0 && !WasCompleted.Task.IsCompleted)
+                WasCompleted.SetResult(SpinWait.SpinUntil(() => Volatile.Read(ref _responded) == _applied, EngineCluster.Patience));
             return this;
         }
 

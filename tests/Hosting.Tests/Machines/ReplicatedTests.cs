@@ -89,8 +89,8 @@ public sealed class ReplicatedTests
         Assert.Equal("😀"[..1], await (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>().ReadAsync(null, local => local.State));
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{cluster.EndpointOf(1)}/cluster"));
-        Assert.Contains("EmbeddedEngine", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{cluster.EndpointOf(1)}/cluster"));
+        Assert.Contains("EmbeddedEngine", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     private sealed class FirstChar() : JsonStateMachine<string, string, bool>("")

@@ -14,7 +14,7 @@ public sealed class GoldenShopTests
 {
     private readonly ConcurrentQueue<Exception> _fatal = NodeWatch.FatalErrors();
     private readonly ConcurrentQueue<string> _called = new();
-    private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _mayRespond = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public static TheoryData<string> Sets => [.. GoldenSet.ShopNames];
 
@@ -107,7 +107,7 @@ public sealed class GoldenShopTests
         // A machine whose clock is before the stored date keeps those timers.
         await EngineCluster.UntilAsync(async () => (await LedgerOfAsync(engine)).Rung.Count == 2 || DateTimeOffset.UtcNow < soon);
 
-        _mayAnswer.SetResult();
+        _mayRespond.SetResult();
         await EngineCluster.UntilAsync(async () => (await engine.GetStateMachineAsync(Shop.Name)).Calls.Count == 0);
         await engine.Service(Shop.Name).SendAsync(new Mend());
         Assert.Equal(new RetryFailedResult(Succeeded: 4, FailedAgain: 0), await engine.RetryFailedAsync(Shop.Name));
@@ -127,7 +127,7 @@ public sealed class GoldenShopTests
     private async Task<string> CallAsync(Charge charge, CallAttempt attempt, CancellationToken cancellationToken)
     {
         _called.Enqueue(attempt.Key);
-        await _mayAnswer.Task.WaitAsync(cancellationToken);
+        await _mayRespond.Task.WaitAsync(cancellationToken);
         return "new receipt";
     }
 }

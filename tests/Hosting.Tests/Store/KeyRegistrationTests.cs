@@ -39,16 +39,16 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     [Fact]
     public async Task A_value_is_set_after_a_put_under_a_new_lease_whose_response_was_lost()
     {
-        int lostAnswers = 0;
+        int lostResponses = 0;
         var client = new MeddlingClient(_store);
         await using KeyRegistration own = await client.RegisterAsync("late", "serving", Hour);
         client.Commit = async (transaction, consistency, token) =>
         {
             TxnResult result = await _store.CommitAsync(transaction, consistency, token);
-            return transaction.IsReadOnly || Interlocked.Increment(ref lostAnswers) > 1 ? result : throw new UnknownOutcomeException("No answer came.");
+            return transaction.IsReadOnly || Interlocked.Increment(ref lostResponses) > 1 ? result : throw new UnknownOutcomeException("No answer came.");
         };
         await _store.RevokeLeaseAsync((await _store.GetAsync("late"))!.Value.Lease);
-        await EngineCluster.UntilAsync(() => Volatile.Read(ref lostAnswers) > 1);
+        await EngineCluster.UntilAsync(() => Volatile.Read(ref lostResponses) > 1);
 
         await own.SetValueAsync("draining");
 

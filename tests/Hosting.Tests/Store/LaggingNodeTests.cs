@@ -76,9 +76,9 @@ public sealed class LaggingNodeTests
     [Theory]
     [InlineData(ReadStatus.NoLeader)]
     [InlineData(null)]
-    public void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? answer)
+    public void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? response)
     {
-        LagProbe probe = ProbeThatGets(() => answer);
+        LagProbe probe = ProbeThatGets(() => response);
         Look(probe, fromSecond: 100, toSecond: 106);
         Assert.False(probe.IsBehind);
 
@@ -109,9 +109,9 @@ public sealed class LaggingNodeTests
         Assert.Equal(20, asked);
     }
 
-    private static LagProbe ProbeThatGets(Func<ReadStatus?> answer) => new(Second, 6 * Second, receiver =>
+    private static LagProbe ProbeThatGets(Func<ReadStatus?> response) => new(Second, 6 * Second, receiver =>
     {
-        if (answer() is { } status) receiver.OnReadResult(status);
+        if (response() is { } status) receiver.OnReadResult(status);
         return PostResult.Accepted;
     });
 

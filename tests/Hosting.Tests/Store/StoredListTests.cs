@@ -44,8 +44,8 @@ public sealed class StoredListTests
         foreach (string value in values) await store.PutAsync(value[..1], value);
         var room = new ResponseMemoryPool(16 << 20);
         (ResponseScope ofRange, ResponseScope ofGet) = (new(service, room), new(service, room));
-        StoredPage range = StoredPage.Of(ofRange, service.Read(Caller.Trusted, All, ofRange).Answer!.Pages[0].Unread)!;
-        StoredPage get = StoredPage.Of(ofGet, service.Read(Caller.Trusted, StoreRequest.Get("a"u8.ToArray()), ofGet).Answer!.Pages[0].Unread)!;
+        StoredPage range = StoredPage.Of(ofRange, service.Read(Caller.Trusted, All, ofRange).Response!.Pages[0].Unread)!;
+        StoredPage get = StoredPage.Of(ofGet, service.Read(Caller.Trusted, StoreRequest.Get("a"u8.ToArray()), ofGet).Response!.Pages[0].Unread)!;
 
         await store.PutAsync("a", "new");
         await store.DeleteAsync("b");
@@ -68,7 +68,7 @@ public sealed class StoredListTests
         (StoreService service, ResponseMemoryPool room) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
         ResponseScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new ResponseScope(service, room))];
 
-        RangeResult[] pages = [.. scopes.Select(scope => service.Read(Caller.Trusted, All, scope).Answer!.Pages[0])];
+        RangeResult[] pages = [.. scopes.Select(scope => service.Read(Caller.Trusted, All, scope).Response!.Pages[0])];
 
         Assert.Equal([1, 1, 1, 0, 0], pages.Select(page => page.Entries.Count));
         Assert.Equal(30_000, StoredPage.Of(scopes[4], pages[4].Unread)!.ReadAll()[0].Value.Length);

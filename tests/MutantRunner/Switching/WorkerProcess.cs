@@ -17,9 +17,9 @@ internal sealed class WorkerProcess(IEnumerable<string> directories) : IDisposab
         if (_process is { HasExited: true }) Dispose();
         _process ??= Start();
         _process.StandardInput.WriteLine(FormattableString.Invariant($"{number} {seed}"));
-        Task<string?> answer = _process.StandardOutput.ReadLineAsync();
-        bool isLate = !answer.Wait(SeedLimit);
-        if (!isLate && answer.Result is { } text) return text;
+        Task<string?> response = _process.StandardOutput.ReadLineAsync();
+        bool isLate = !response.Wait(SeedLimit);
+        if (!isLate && response.Result is { } text) return text;
         Dispose();
         return isLate ? "HANG the seed does not end" : "CRASH the process has ended";
     }

@@ -127,8 +127,8 @@ public sealed class LoopReportsTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => behind.WaitAsync(Patience.Long));
         await alone.Loop.StopAsync().WaitAsync(Patience.Long);
 
-        IEnumerable<string> answers = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
-        Assert.Equal([.. answers, .. Enumerable.Repeat("flush", 4)], caller.Heard);
+        IEnumerable<string> responses = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
+        Assert.Equal([.. responses, .. Enumerable.Repeat("flush", 4)], caller.Heard);
         Assert.Contains("for the test (n1, ", (await NodeWatch.TakeAsync(alone.Fatal)).Message, StringComparison.Ordinal);
     }
 

@@ -53,9 +53,9 @@ public sealed class StopAndCancelTests
         await PassesAsync(alone);
         alone.Loop.Cancel(waiter);
         await PassesAsync(alone);
-        bool isAnswered = waiter.Outcome.Task.IsCompleted;
+        bool hasResponse = waiter.Outcome.Task.IsCompleted;
         log.GoOn();
-        Assert.True(isAnswered);
+        Assert.True(hasResponse);
         Assert.Equal((OperationOutcome.Unknown, OperationOutcome.Applied), (await cancelled, await other));
     }
 
@@ -64,11 +64,11 @@ public sealed class StopAndCancelTests
     {
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
-        var answered = new OperationWaiter();
-        Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1", answered));
+        var responded = new OperationWaiter();
+        Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1", responded));
         log.Hang();
         Task<OperationOutcome> later = alone.PutAsync("b", "2");
-        alone.Loop.Cancel(answered);
+        alone.Loop.Cancel(responded);
         await PassesAsync(alone);
         log.GoOn();
         Assert.Equal(OperationOutcome.Applied, await later);

@@ -30,8 +30,8 @@ public sealed class CertificateCallerTests
             http.DefaultRequestHeaders.Add(LeaderRelay.Header, "leader");
             if (claims is not null) http.DefaultRequestHeaders.Add(Callers.RelayedHeader, claims);
             using StringContent body = new(json);
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"https://{follower}{path}"), body);
-            return answer.StatusCode;
+            using HttpResponseMessage response = await http.PostAsync(new Uri($"https://{follower}{path}"), body);
+            return response.StatusCode;
         }
     }
 }

@@ -22,8 +22,8 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
 
         Assert.Equal((0, ""), await RunAsync("user passwd app --user root:secret:root", terminal => terminal with { In = new MemoryStream(file) }));
 
-        using HttpResponseMessage answer = await node.Http.PostAsJsonAsync("/login", new { user = "app", password });
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        using HttpResponseMessage response = await node.Http.PostAsJsonAsync("/login", new { user = "app", password });
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     [Theory]
@@ -80,8 +80,8 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(path, UriKind.Relative));
         request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes($$"""{"{{field}}":"new","password":"päss"}"""));
         request.Headers.TryAddWithoutValidation("Authorization", await node.TokenOfAsync("root"));
-        using HttpResponseMessage answer = await node.Http.SendAsync(request);
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        using HttpResponseMessage response = await node.Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
 
     [Fact]

@@ -29,8 +29,8 @@ public sealed class QueryContextTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
         using HttpResponseMessage login = await http.PostAsJsonAsync("/login", new { user = "app", password = SecuredNode.PasswordOf("app") });
         http.DefaultRequestHeaders.Add("Authorization", (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString());
-        using HttpResponseMessage answer = await http.PostAsJsonAsync("/machines/desk/Look", new { });
-        Assert.Equal("app", (await answer.Content.ReadFromJsonAsync<Seen>())!.Caller);
+        using HttpResponseMessage response = await http.PostAsJsonAsync("/machines/desk/Look", new { });
+        Assert.Equal("app", (await response.Content.ReadFromJsonAsync<Seen>())!.Caller);
     }
 
     [Fact]

@@ -57,8 +57,8 @@ public sealed class SecuredNode : IAsyncLifetime
 
     internal async Task<string> TokenOfAsync(string user)
     {
-        using HttpResponseMessage answer = await Http.PostAsJsonAsync("/login", new { user, password = PasswordOf(user) });
-        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
+        using HttpResponseMessage response = await Http.PostAsJsonAsync("/login", new { user, password = PasswordOf(user) });
+        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
     }
 
     /// <summary>Sends a POST of JSON that is written with single quotes, or a GET if there is no body.</summary>
@@ -68,8 +68,8 @@ public sealed class SecuredNode : IAsyncLifetime
         using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
         if (json is not null) request.Content = new StringContent(json.Replace('\'', '"'), Encoding.UTF8);
         if (token is not null) request.Headers.TryAddWithoutValidation("Authorization", token);
-        using HttpResponseMessage answer = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-        using StreamReader lines = new(await answer.Content.ReadAsStreamAsync());
-        return ((int)answer.StatusCode, await lines.ReadLineAsync().WaitAsync(RealCluster.Patience) ?? "");
+        using HttpResponseMessage response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using StreamReader lines = new(await response.Content.ReadAsStreamAsync());
+        return ((int)response.StatusCode, await lines.ReadLineAsync().WaitAsync(RealCluster.Patience) ?? "");
     }
 }

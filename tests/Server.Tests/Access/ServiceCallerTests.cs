@@ -145,7 +145,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     private async Task<string> AskAsync(string endpoint, string path, object? body, Func<JsonElement, JsonElement> partOf)
     {
         Uri url = new($"http://{endpoint}/machines/shop/{path}");
-        using HttpResponseMessage answer = await (body is null ? _http.GetAsync(url) : _http.PostAsJsonAsync(url, body));
-        return (int)answer.StatusCode == 403 ? "denied" : partOf(await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).ToString();
+        using HttpResponseMessage response = await (body is null ? _http.GetAsync(url) : _http.PostAsJsonAsync(url, body));
+        return (int)response.StatusCode == 403 ? "denied" : partOf(await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).ToString();
     }
 }

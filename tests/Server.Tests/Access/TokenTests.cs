@@ -112,14 +112,14 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
         using HttpRequestMessage request = new(method, UrlOf(node, path));
         if (method == HttpMethod.Post) request.Content = JsonContent.Create(new { key = JsonCalls.Base64("own/k"), serializable = isSerializable });
         request.Headers.TryAddWithoutValidation("Authorization", token);
-        using HttpResponseMessage answer = await _http.SendAsync(request);
-        return answer.StatusCode;
+        using HttpResponseMessage response = await _http.SendAsync(request);
+        return response.StatusCode;
     }
 
     private async Task<string> LogInAsync(uint node)
     {
-        using HttpResponseMessage answer = await _http.PostAsJsonAsync(UrlOf(node, "/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
-        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
+        using HttpResponseMessage response = await _http.PostAsJsonAsync(UrlOf(node, "/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
+        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
     }
 
     private Uri UrlOf(uint node, string path) => new($"http://{_cluster.Endpoints[(int)node - 1]}{path}");

@@ -23,19 +23,19 @@ public sealed class AbandonedBodyTests
         HandedOverConnections connections = new(NullLogger.Instance);
         await using IEtcdApi etcd = EtcdApi.Create(node, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
         await using HttpServer server = await HttpServer.StartAsync(
-            node, connections, new Dictionary<string, HttpRoute> { ["/answer"] = new(HttpMethods.Get, AnswerAsync) }, bodyBytesMax: 0, NullLoggerFactory.Instance, etcd);
+            node, connections, new Dictionary<string, HttpRoute> { ["/answer"] = new(HttpMethods.Get, RespondAsync) }, bodyBytesMax: 0, NullLoggerFactory.Instance, etcd);
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
         using RawCall call = await RawCall.ConnectAsync($"{listener.LocalEndpoint}");
         Assert.True(connections.Offer(await listener.AcceptSocketAsync()));
 
-        await (isHttp2 ? call.BeginHttp2Async("/answer", [], answerBytes: 1) : call.BeginHttp1Async("/answer", [], answerBytes: 1));
+        await (isHttp2 ? call.BeginHttp2Async("/answer", [], responseBytes: 1) : call.BeginHttp1Async("/answer", [], responseBytes: 1));
         if (isHttp2) await call.ResetAsync();
         else call.Break();
 
         Assert.NotEqual(0, await bufferBytes.Task.WaitAsync(Waiting.Limit));
 
-        async Task AnswerAsync(HttpContext context)
+        async Task RespondAsync(HttpContext context)
         {
             await context.Response.WriteAsync("begun");
             await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

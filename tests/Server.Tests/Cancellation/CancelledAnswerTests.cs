@@ -9,7 +9,7 @@ using Google.Protobuf;
 namespace DEngine.Server.Tests.Cancellation;
 
 /// <summary>At whatever point in a response its client disconnects, the request ends and its view of the store is closed.</summary>
-public sealed class CancelledAnswerTests
+public sealed class CancelledResponseTests
 {
     /// <summary>A message of a range stream fits one such value, and a watch fragment fits two. Its last piece is longer than a step.</summary>
     private const int ValueBytes = 650_000, StepBytes = 49_999;
@@ -53,7 +53,7 @@ public sealed class CancelledAnswerTests
         RangeRequest sorted = new(All) { SortTarget = RangeRequest.Types.SortTarget.Value, SortOrder = RangeRequest.Types.SortOrder.Descend, Limit = 1500 };
         TxnRequest request = new() { Success = { Enumerable.Repeat(new RequestOp { RequestRange = sorted }, 100) } };
         using RawCall call = await RawCall.ConnectAsync(cluster.Nodes.Endpoints[0]);
-        await call.BeginHttp2Async("/etcdserverpb.KV/Txn", request.ToByteArray(), answerBytes: 0, isGrpc: true);
+        await call.BeginHttp2Async("/etcdserverpb.KV/Txn", request.ToByteArray(), responseBytes: 0, isGrpc: true);
         await Waiting.UntilAsync(() => HasOpenView(cluster));
 
         await call.ResetAsync();
@@ -70,7 +70,7 @@ public sealed class CancelledAnswerTests
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         using RawCall call = await RawCall.ConnectAsync(cluster.Nodes.Endpoints[0]);
 
-        await call.BeginHttp2Async("/etcdserverpb.KV/Range", new RangeRequest { Key = GrpcNode.Utf8("key") }.ToByteArray(), answerBytes: 1, isGrpc: true);
+        await call.BeginHttp2Async("/etcdserverpb.KV/Range", new RangeRequest { Key = GrpcNode.Utf8("key") }.ToByteArray(), responseBytes: 1, isGrpc: true);
 
         Assert.Equal(1, await OpenCallsAsync());
         await call.ResetAsync();

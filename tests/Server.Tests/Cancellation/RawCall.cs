@@ -24,26 +24,26 @@ internal sealed class RawCall : IDisposable
     }
 
     /// <summary>Sends an HTTP/1.1 request, and reads the given number of bytes of its response. Without a body it is a GET.</summary>
-    public async Task BeginHttp1Async(string path, byte[] body, int answerBytes)
+    public async Task BeginHttp1Async(string path, byte[] body, int responseBytes)
     {
         await SendAsync([.. Encoding.ASCII.GetBytes($"{MethodOf(body)} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {body.Length}\r\n\r\n"), .. body]);
-        await ReadAsync(answerBytes);
+        await ReadAsync(responseBytes);
     }
 
     /// <summary>Sends an HTTP/2 request, and reads the given number of bytes of its response. Flow control lets the node send no more.</summary>
-    public async Task BeginHttp2Async(string path, byte[] body, int answerBytes, bool isGrpc = false)
+    public async Task BeginHttp2Async(string path, byte[] body, int responseBytes, bool isGrpc = false)
     {
         (string Name, string Value)[] fields =
             [(":method", MethodOf(body)), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", isGrpc ? "application/grpc" : "application/json")];
         await SendAsync(
         [
             .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
-            .. Frame(Settings, 0, stream: 0, [0, InitialWindowSize, .. Number(answerBytes)]),
-            .. Frame(WindowUpdate, 0, stream: 0, Number(answerBytes + 1)),
+            .. Frame(Settings, 0, stream: 0, [0, InitialWindowSize, .. Number(responseBytes)]),
+            .. Frame(WindowUpdate, 0, stream: 0, Number(responseBytes + 1)),
             .. Frame(Headers, EndHeaders, stream: 1, [.. fields.SelectMany(field => (byte[])[0, .. Text(field.Name), .. Text(field.Value)])]),
             .. Frame(Data, EndStream, stream: 1, isGrpc ? [0, .. Number(body.Length), .. body] : body),
         ]);
-        for (int left = answerBytes; left > 0;)
+        for (int left = responseBytes; left > 0;)
         {
             byte[] head = await ReadAsync(FrameHeadBytes);
             byte[] payload = await ReadAsync(BinaryPrimitives.ReadInt32BigEndian(head) >> 8);

@@ -75,8 +75,8 @@ public sealed class MachineInspectionTests
         Assert.InRange(screen.Out.Length, 2000, 4000);
         Assert.Contains("dengine machine show shop --state", screen.Out, StringComparison.Ordinal);
         Assert.Contains("timers: 20000 pending; showing the first 10", screen.Out, StringComparison.Ordinal);
-        JsonElement answer = JsonElement.Parse(await RunAsync(node, 0, "show", "shop", "--json", "--timers", "3"));
-        Assert.Equal((true, 3), (answer.GetProperty("state_is_cut").GetBoolean(), answer.GetProperty("timers").GetArrayLength()));
+        JsonElement response = JsonElement.Parse(await RunAsync(node, 0, "show", "shop", "--json", "--timers", "3"));
+        Assert.Equal((true, 3), (response.GetProperty("state_is_cut").GetBoolean(), response.GetProperty("timers").GetArrayLength()));
 
         JsonElement items = JsonElement.Parse(await RunAsync(node, 0, "show", "shop", "--state")).GetProperty("Items");
         Assert.Equal(Enumerable.Range(0, 20_000).Select(Fill.ItemOf), items.EnumerateArray().Select(item => item.GetString()));
@@ -192,7 +192,7 @@ public sealed class MachineInspectionTests
         using TcpListener proxy = new(IPAddress.Loopback, 0);
         proxy.Start();
         using CancellationTokenSource end = new();
-        Task losing = LoseAnswersAsync(proxy, IPEndPoint.Parse(cluster.Endpoints[0]), end.Token);
+        Task losing = LoseResponsesAsync(proxy, IPEndPoint.Parse(cluster.Endpoints[0]), end.Token);
         string[] call = ["call", "shop", "Order", """{"item":"tea","seconds":3600}"""];
 
         Assert.Equal("1", await RunAsync($"{proxy.LocalEndpoint},{cluster.Endpoints[0]}", 0, call));
@@ -272,7 +272,7 @@ public sealed class MachineInspectionTests
     private static string[] AdviceIn(string shown) => Regex.Match(shown, @"dengine machine ([^\r\n]+)").Groups[1].Value.Split(' ');
 
     /// <summary>Forwards requests to a node, and closes the connection when the response to a POST arrives.</summary>
-    private static async Task LoseAnswersAsync(TcpListener proxy, IPEndPoint node, CancellationToken cancellationToken)
+    private static async Task LoseResponsesAsync(TcpListener proxy, IPEndPoint node, CancellationToken cancellationToken)
     {
         while (true) _ = RelayAsync(await proxy.AcceptTcpClientAsync(cancellationToken));
 

@@ -41,7 +41,7 @@ public sealed class ReachTests
         using TcpListener follower = new(IPAddress.Loopback, 0);
         follower.Start();
         using CancellationTokenSource done = new();
-        Task serving = AnswerAsFollowerAsync(follower, $"{closed.LocalEndPoint}", done.Token);
+        Task serving = RespondAsFollowerAsync(follower, $"{closed.LocalEndPoint}", done.Token);
 
         // On a starved machine the timeout may expire before the leader is tried.
         await RealCluster.UntilAsync(async () => (await Session.Run("upgrade", "--endpoints", $"{follower.LocalEndpoint}", "--timeout", "0.7")).Error
@@ -53,14 +53,14 @@ public sealed class ReachTests
     [Fact]
     public async Task A_command_that_times_out_on_a_DNS_lookup_reports_that_cause()
     {
-        var answer = new TaskCompletionSource<IPAddress[]>();
+        var response = new TaskCompletionSource<IPAddress[]>();
         using ClusterClient client = new([new NodeAddress("slow.test", 9081)], TimeSpan.FromMilliseconds(600), _ => { })
         {
-            Dialing = new ConnectionOptions { Names = new NameResolver(_ => answer.Task.Result) },
+            Dialing = new ConnectionOptions { Names = new NameResolver(_ => response.Task.Result) },
         };
         await RealCluster.UntilAsync(async () => (await Assert.ThrowsAsync<UnreachableException>(() => client.GetAsync("/cluster", CancellationToken.None)))
             .Message.Contains("slow.test:9081 has a host name that was not resolved in time", StringComparison.Ordinal));
-        answer.SetResult([]);
+        response.SetResult([]);
     }
 
     [Fact]
@@ -80,8 +80,8 @@ public sealed class ReachTests
             using TcpClient client = new(endpoint.AddressFamily);
             await client.ConnectAsync(endpoint);
             await client.GetStream().WriteAsync("\r\n\r\nGET /healthz HTTP/1.1\r\nHost: node\r\n\r\n"u8.ToArray());
-            using StreamReader answer = new(client.GetStream());
-            Assert.Equal("HTTP/1.1 200 OK", await answer.ReadLineAsync().WaitAsync(RealCluster.Patience));
+            using StreamReader response = new(client.GetStream());
+            Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync().WaitAsync(RealCluster.Patience));
         }
     }
 
@@ -108,7 +108,7 @@ public sealed class ReachTests
         .Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
 
     /// <summary>Acts as a ready follower that does not relay requests, like one of an older release.</summary>
-    private static async Task AnswerAsFollowerAsync(TcpListener listener, string leader, CancellationToken cancellationToken)
+    private static async Task RespondAsFollowerAsync(TcpListener listener, string leader, CancellationToken cancellationToken)
     {
         string body = $$$"""{"error":"conflict","message":"ask the leader","leader":{"id":2,"address":"{{{leader}}}"}}""";
         byte[] request = new byte[4096];

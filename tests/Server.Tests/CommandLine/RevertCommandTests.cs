@@ -96,15 +96,15 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData("yes\n", "old")]
     [InlineData("\n", "new")]
     [InlineData("", "new")]
-    public async Task At_a_terminal_revert_asks_for_confirmation_and_keeps_what_was_written_meanwhile(string answer, string expected)
+    public async Task At_a_terminal_revert_asks_for_confirmation_and_keeps_what_was_written_meanwhile(string response, string expected)
     {
-        string prefix = $"ask{answer.Length}/";
+        string prefix = $"ask{response.Length}/";
         await node.Put($"{prefix}busy", "old");
         long then = await node.Put($"{prefix}quiet", "old");
         await node.Put($"{prefix}busy", "new");
         await node.Put($"{prefix}quiet", "new");
         using StringWriter output = new(), error = new();
-        using Keyboard keyboard = new(answer, () => node.Put($"{prefix}busy", "newer"));
+        using Keyboard keyboard = new(response, () => node.Put($"{prefix}busy", "newer"));
 
         int exitCode = await DEngineCommandLine.RunAsync(
             ["revert", "--prefix", prefix, "--revision", $"{then}", "--endpoints", Address], new Terminal(output, error) { In = keyboard, AskSecret = _ => null });
@@ -210,7 +210,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     private Task<Session> Run(params string[] arguments) => Session.RunWith(arguments, Address);
 
     /// <summary>Runs an action before the confirmation is typed.</summary>
-    private sealed class Keyboard(string answer, Func<Task> meanwhile) : MemoryStream(Encoding.UTF8.GetBytes(answer))
+    private sealed class Keyboard(string response, Func<Task> meanwhile) : MemoryStream(Encoding.UTF8.GetBytes(response))
     {
         public override int Read(byte[] buffer, int offset, int count)
         {

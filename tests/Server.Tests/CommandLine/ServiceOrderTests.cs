@@ -75,8 +75,8 @@ public sealed class ServiceOrderTests
         foreach (string rest in (string[])["", ",'all':false", ",'index':null", ",'index':0", ",'index':7,'all':true"])
         {
             using StringContent body = new($"{{'name':'till'{rest}}}".Replace('\'', '"'));
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{node}/machines/drop"), body);
-            Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+            using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{node}/machines/drop"), body);
+            Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         }
 
         Assert.Equal(1, (await cluster[1].GetStateMachineAsync(Name)).FailedCount);

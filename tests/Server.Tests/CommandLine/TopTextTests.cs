@@ -23,7 +23,7 @@ public sealed class TopTextTests
 
         Assert.Equal(
             [("reader", "bytes", "/scan"), ("slow", "time", "/txn"), ("busy", "requests", "/put")],
-            Answer().Callers.Select(static row => (row.User, row.PerSecond.Measure, row.PerSecond.Mostly)));
+            SampleResponse().Callers.Select(static row => (row.User, row.PerSecond.Measure, row.PerSecond.Mostly)));
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class TopTextTests
         Add("app", "/put", "a/1", requests: 10, bytes: 100, ms: 1);
         _window.Errors.Add(new LoadSample(4, "permission_denied", "app", "10.0.0.7", []));
 
-        string text = TopText.Of(Answer());
+        string text = TopText.Of(SampleResponse());
 
         Assert.Contains("/put    user app at 10.0.0.7", text, StringComparison.Ordinal);
         Assert.Contains("errors/s: 4 permission_denied (user app)", text, StringComparison.Ordinal);
@@ -42,7 +42,7 @@ public sealed class TopTextTests
     public void On_a_small_screen_the_headline_and_the_first_row_of_every_table_stay()
     {
         for (int i = 1; i <= 12; i++) Add($"u{i}-{new string('長', 40)}", "/put", $"{i}/{new string('k', 60)}/1", requests: 10 * i, bytes: 1000 * (13 - i), ms: i);
-        TopResponse top = Answer(new DataSizes(9, 900, IsEstimate: false, [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
+        TopResponse top = SampleResponse(new DataSizes(9, 900, IsEstimate: false, [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
 
         string[] lines = TopText.Of(top, (80, 24)).Split(Environment.NewLine);
 
@@ -71,9 +71,9 @@ public sealed class TopTextTests
     }
 
     [Fact]
-    public void An_owner_of_calls_and_idempotency_keys_is_shown() => Assert.Matches(@"- +- +7 +- +2(\.0)? KiB  user caller", TopText.Of(Answer()));
+    public void An_owner_of_calls_and_idempotency_keys_is_shown() => Assert.Matches(@"- +- +7 +- +2(\.0)? KiB  user caller", TopText.Of(SampleResponse()));
 
-    private TopResponse Answer(DataSizes? data = null)
+    private TopResponse SampleResponse(DataSizes? data = null)
     {
         NodeHoldings held = NodeHoldings.Of(
             Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100,

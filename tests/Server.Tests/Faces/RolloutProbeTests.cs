@@ -26,8 +26,8 @@ public sealed class RolloutProbeTests
 
         async Task<HttpStatusCode> StatusOfAsync(string path)
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri(path, UriKind.Relative));
-            return answer.StatusCode;
+            using HttpResponseMessage response = await http.GetAsync(new Uri(path, UriKind.Relative));
+            return response.StatusCode;
         }
     }
 

@@ -61,12 +61,12 @@ internal static class WireTargets
             new ServiceRead.Query("seats", "ClaimOf", json), new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
             new ServiceRead.Rejection("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
         ];
-        ServiceResponse[] answers =
+        ServiceResponse[] responses =
         [
             new ServiceResponse.Result(json), new ServiceResponse.Failure(ErrorCodes.Halted, "It has halted.", IsNodeLocal: true),
             new ServiceResponse.Events(new EventPage(EventPageStatus.Ok, [new StoredEvent(position, 40, 1_700_000_000_000, "Sold", json)], position, position)),
         ];
-        return [.. reads.Select(read => read.Encode().ToArray()), .. answers.Select(answer => answer.Encode().ToArray())];
+        return [.. reads.Select(read => read.Encode().ToArray()), .. responses.Select(response => response.Encode().ToArray())];
     }
 
     public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceResponse.TryRead(input) is not null;
@@ -95,7 +95,7 @@ internal static class WireTargets
 
         public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => ClientLogin.TryRead(credentials, out _, out _);
 
-        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer) => StoreCodec.TryReadResponse(answer.ToArray()) is not null;
+        public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> response) => StoreCodec.TryReadResponse(response.ToArray()) is not null;
 
         public bool OnWatchBatch(in ClientWatchBatch message, ReadOnlySpan<byte> batch) => StoreCodec.TryReadBatch(batch.ToArray()) is not null;
 

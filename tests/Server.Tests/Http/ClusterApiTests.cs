@@ -9,14 +9,14 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     [Fact]
     public async Task The_cluster_page_names_members_leader_term_and_progress()
     {
-        Answer answer = await node.Get("/cluster");
-        Assert.Equal(200, answer.Code);
-        Assert.Equal("leader", answer.Field("role").GetString());
-        Assert.Equal(node.Id, answer.Field("leader").GetProperty("id").GetUInt32());
-        Assert.Equal($"127.0.0.1:{node.Port}", answer.Field("leader").GetProperty("address").GetString());
-        Assert.True(answer.Field("commit_index").GetInt64() >= answer.Field("applied_index").GetInt64());
-        Assert.Equal("active", answer.Field("members")[0].GetProperty("status").GetString());
-        Assert.Equal(0, answer.Field("members")[0].GetProperty("lag").GetInt64());
+        CallResponse response = await node.Get("/cluster");
+        Assert.Equal(200, response.Code);
+        Assert.Equal("leader", response.Field("role").GetString());
+        Assert.Equal(node.Id, response.Field("leader").GetProperty("id").GetUInt32());
+        Assert.Equal($"127.0.0.1:{node.Port}", response.Field("leader").GetProperty("address").GetString());
+        Assert.True(response.Field("commit_index").GetInt64() >= response.Field("applied_index").GetInt64());
+        Assert.Equal("active", response.Field("members")[0].GetProperty("status").GetString());
+        Assert.Equal(0, response.Field("members")[0].GetProperty("lag").GetInt64());
     }
 
     [Theory]
@@ -30,10 +30,10 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     public async Task GET_requests_return_the_expected_status(string path, int status)
     {
         // A probe that coincides with a pause of the machine correctly reports "not ready".
-        Answer answer = await node.Get(path);
-        if (status == 200) await RealCluster.UntilAsync(async () => (answer = await node.Get(path)).Code != 503);
-        Assert.Equal(status, answer.Code);
-        Assert.StartsWith("{", answer.Body, StringComparison.Ordinal);
+        CallResponse response = await node.Get(path);
+        if (status == 200) await RealCluster.UntilAsync(async () => (response = await node.Get(path)).Code != 503);
+        Assert.Equal(status, response.Code);
+        Assert.StartsWith("{", response.Body, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -64,29 +64,29 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
 
     private async Task AssertNotReplaced(uint id, string reason)
     {
-        Answer answer = await node.Post("/replace", $$"""{"node_id":{{id}}}""");
-        Assert.Equal(409, answer.Code);
-        Assert.Contains(reason, answer.Field("message").GetString(), StringComparison.Ordinal);
+        CallResponse response = await node.Post("/replace", $$"""{"node_id":{{id}}}""");
+        Assert.Equal(409, response.Code);
+        Assert.Contains(reason, response.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_transfer_to_a_non_member_is_a_conflict_with_its_reason()
     {
-        Answer answer = await node.Post("/transfer", """{"node_id":9}""");
-        Assert.Equal(409, answer.Code);
-        Assert.Equal("conflict", answer.Field("error").GetString());
-        Assert.Contains("Node 9 is not a member", answer.Field("message").GetString(), StringComparison.Ordinal);
+        CallResponse response = await node.Post("/transfer", """{"node_id":9}""");
+        Assert.Equal(409, response.Code);
+        Assert.Equal("conflict", response.Field("error").GetString());
+        Assert.Contains("Node 9 is not a member", response.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_metrics_page_is_in_Prometheus_form()
     {
-        Answer answer = await node.Get("/metrics");
-        Assert.Equal(200, answer.Code);
-        Assert.Contains("# TYPE dengine_commit_index gauge\n", answer.Body, StringComparison.Ordinal);
-        Assert.Contains($"dengine_is_leader{{node_id=\"{node.Id}\"}} 1\n", answer.Body, StringComparison.Ordinal);
-        Assert.Contains("# TYPE process_cpu_seconds_total counter\n", answer.Body, StringComparison.Ordinal);
-        Assert.All(answer.Body.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.Matches(
+        CallResponse response = await node.Get("/metrics");
+        Assert.Equal(200, response.Code);
+        Assert.Contains("# TYPE dengine_commit_index gauge\n", response.Body, StringComparison.Ordinal);
+        Assert.Contains($"dengine_is_leader{{node_id=\"{node.Id}\"}} 1\n", response.Body, StringComparison.Ordinal);
+        Assert.Contains("# TYPE process_cpu_seconds_total counter\n", response.Body, StringComparison.Ordinal);
+        Assert.All(response.Body.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.Matches(
             """^(# (HELP|TYPE) [a-zA-Z_:][\w:]* .+|[a-zA-Z_:][\w:]*(\{\w+="([^"\\]|\\.)*"(,\w+="([^"\\]|\\.)*")*\})? ([-+0-9.eE]+|\+Inf)|.+ NaN)$""", line));
     }
 

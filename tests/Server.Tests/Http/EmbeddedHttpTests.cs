@@ -72,7 +72,7 @@ public sealed class EmbeddedHttpTests : IDisposable
         Assert.Equal(503, (await GetAsync($"http://{address}/readyz")).Code);
         Assert.Equal(200, (await GetAsync($"{own}/put?key=k")).Code);
         await engine.StopAsync();
-        Answer stopped = await GetAsync($"{own}/put?key=k");
+        CallResponse stopped = await GetAsync($"{own}/put?key=k");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, ErrorCodes.NotReady), (stopped.Status, stopped.Field("error").GetString()));
         await app.StopAsync();
     }
@@ -88,9 +88,9 @@ public sealed class EmbeddedHttpTests : IDisposable
         Assert.Equal([400, 400, 429, 503, 503, 507, 504], errors.Select(error => error.ToHttpStatusCode()));
     }
 
-    private async Task<Answer> GetAsync(string url)
+    private async Task<CallResponse> GetAsync(string url)
     {
         using HttpResponseMessage response = await _http.GetAsync(new Uri(url));
-        return await Answer.Of(response);
+        return await CallResponse.Of(response);
     }
 }

@@ -10,7 +10,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [Fact]
     public async Task A_put_returns_its_revision_and_a_get_returns_the_value()
     {
-        Answer put = await node.Post("/put", """{"key": "test-key", "value": "grüß ☺"}""");
+        CallResponse put = await node.Post("/put", """{"key": "test-key", "value": "grüß ☺"}""");
         Assert.Equal(200, put.Code);
         long revision = put.Field("revision").GetInt64();
         Assert.Equal($$"""{"key":"test-key","value":"grüß ☺","revision":{{revision}},"create_revision":{{revision}},"version":1}""" + "\n", (await node.Get("/get?key=test-key")).Body);
@@ -20,7 +20,7 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     public async Task Bytes_travel_as_base64_both_ways()
     {
         await node.Post("/put", """{"key":"b","value":"/wA=","encoding":"base64"}""");
-        Answer read = await node.Get("/get?key=b");
+        CallResponse read = await node.Get("/get?key=b");
         Assert.Equal("/wA=", read.Field("value").GetString());
         Assert.Equal("base64", read.Field("encoding").GetString());
         Assert.True((await node.Post("/cas", """{"key":"b","expected":"/wA=","value":"YQ==","encoding":"base64"}""")).Field("succeeded").GetBoolean());
@@ -53,17 +53,17 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("""{"key":"k","value":"v","encoding":"hex"}""", "encoding must be")]
     public async Task An_invalid_body_is_rejected_with_the_cause(string body, string expected)
     {
-        Answer answer = await node.Post("/put", body);
-        Assert.Equal(400, answer.Code);
-        Assert.Equal("invalid_request", answer.Field("error").GetString());
-        Assert.Contains(expected, answer.Field("message").GetString(), StringComparison.Ordinal);
+        CallResponse response = await node.Post("/put", body);
+        Assert.Equal(400, response.Code);
+        Assert.Equal("invalid_request", response.Field("error").GetString());
+        Assert.Contains(expected, response.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_body_that_is_not_valid_UTF8_is_rejected()
     {
-        Answer answer = await node.Post("/put", [.. "{\"key\":\""u8, 0xFF, .. "\",\"value\":\"v\"}"u8]);
-        Assert.Equal(400, answer.Code);
+        CallResponse response = await node.Post("/put", [.. "{\"key\":\""u8, 0xFF, .. "\",\"value\":\"v\"}"u8]);
+        Assert.Equal(400, response.Code);
     }
 
     [Theory]
@@ -76,9 +76,9 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
     [InlineData("/scan?limit=ten", "1 to 10000")]
     public async Task An_invalid_query_is_rejected_with_the_cause(string query, string expected)
     {
-        Answer answer = await node.Get(query);
-        Assert.Equal(400, answer.Code);
-        Assert.Contains(expected, answer.Field("message").GetString(), StringComparison.Ordinal);
+        CallResponse response = await node.Get(query);
+        Assert.Equal(400, response.Code);
+        Assert.Contains(expected, response.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -33,10 +33,10 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("/v3/kv/put", "etcd")]
     public async Task An_unimplemented_route_returns_501_with_the_reason(string path, string reason)
     {
-        foreach (Answer answer in new[] { await node.Get(path), await node.Post(path, "{}") })
+        foreach (CallResponse response in new[] { await node.Get(path), await node.Post(path, "{}") })
         {
-            Assert.Equal(501, answer.Code);
-            Assert.Contains(reason, answer.Body, StringComparison.Ordinal);
+            Assert.Equal(501, response.Code);
+            Assert.Contains(reason, response.Body, StringComparison.Ordinal);
         }
     }
 

@@ -75,27 +75,27 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
         _node.Dispose();
     }
 
-    public Task<Answer> Post(string path, string body) => Post(path, Encoding.UTF8.GetBytes(body));
+    public Task<CallResponse> Post(string path, string body) => Post(path, Encoding.UTF8.GetBytes(body));
 
-    public async Task<Answer> Post(string path, byte[] body)
+    public async Task<CallResponse> Post(string path, byte[] body)
     {
         using ByteArrayContent content = new(body);
         using HttpResponseMessage response = await Client.PostAsync(new Uri(path, UriKind.Relative), content);
-        return await Answer.Of(response);
+        return await CallResponse.Of(response);
     }
 
-    public async Task<Answer> Get(string pathAndQuery)
+    public async Task<CallResponse> Get(string pathAndQuery)
     {
         using HttpResponseMessage response = await Client.GetAsync(new Uri(pathAndQuery, UriKind.Relative));
-        return await Answer.Of(response);
+        return await CallResponse.Of(response);
     }
 }
 
-public sealed record Answer(HttpStatusCode Status, string Body)
+public sealed record CallResponse(HttpStatusCode Status, string Body)
 {
     public int Code => (int)Status;
 
-    public static async Task<Answer> Of(HttpResponseMessage response) => new(response.StatusCode, await response.Content.ReadAsStringAsync());
+    public static async Task<CallResponse> Of(HttpResponseMessage response) => new(response.StatusCode, await response.Content.ReadAsStringAsync());
 
     /// <summary>Returns the named property of the JSON body.</summary>
     public System.Text.Json.JsonElement Field(string name) => System.Text.Json.JsonDocument.Parse(Body).RootElement.GetProperty(name);

@@ -65,8 +65,8 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         ];
         foreach ((string path, string? body, string start, string cause) in mistakes)
         {
-            string answer = await SendAsync(path, body);
-            Assert.True(answer.StartsWith(start, StringComparison.Ordinal) && answer.Contains(cause, StringComparison.Ordinal), $"{path} {body}: {answer}");
+            string response = await SendAsync(path, body);
+            Assert.True(response.StartsWith(start, StringComparison.Ordinal) && response.Contains(cause, StringComparison.Ordinal), $"{path} {body}: {response}");
         }
 
         Assert.Equal(1, await _cluster[1].Service("shop").QueryAsync(new Shop.Takings()));
@@ -116,7 +116,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, $"/machines/{path}");
         if (body is not null) request.Content = new StringContent(body.Replace('\'', '"'));
         if (key is not null) request.Headers.Add("Idempotency-Key", key);
-        using HttpResponseMessage answer = await _http.SendAsync(request);
-        return $"{(int)answer.StatusCode} {(await answer.Content.ReadAsStringAsync()).TrimEnd().Replace('"', '\'')}";
+        using HttpResponseMessage response = await _http.SendAsync(request);
+        return $"{(int)response.StatusCode} {(await response.Content.ReadAsStringAsync()).TrimEnd().Replace('"', '\'')}";
     }
 }

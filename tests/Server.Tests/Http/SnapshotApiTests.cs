@@ -8,7 +8,7 @@ public sealed class SnapshotApiTests(ServedNode node) : IClassFixture<ServedNode
     [Fact]
     public async Task A_snapshot_is_intact_and_covers_every_previously_acknowledged_write()
     {
-        Answer put = await node.Post("/put", """{"key":"k","value":"v"}""");
+        CallResponse put = await node.Post("/put", """{"key":"k","value":"v"}""");
         using HttpResponseMessage response = await node.Client.GetAsync(new Uri("/snapshot", UriKind.Relative));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal("application/octet-stream", response.Content.Headers.ContentType?.MediaType);
@@ -28,14 +28,14 @@ public sealed class SnapshotApiTests(ServedNode node) : IClassFixture<ServedNode
         Assert.Equal(405, (await node.Post("/snapshot", "{}")).Code);
         Assert.Equal(400, (await node.Get("/snapshot?key=k")).Code);
         using HttpRequestMessage head = new(HttpMethod.Head, new Uri("/snapshot", UriKind.Relative));
-        using HttpResponseMessage answer = await node.Client.SendAsync(head);
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        using HttpResponseMessage response = await node.Client.SendAsync(head);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     [Fact]
     public async Task The_cluster_page_shows_the_digest_of_the_applied_state()
     {
-        Answer cluster = await node.Get("/cluster");
+        CallResponse cluster = await node.Get("/cluster");
         Assert.Matches("^[0-9a-f]{16}$", cluster.Field("digest").GetString());
         Assert.Equal(0, cluster.Field("doubt_index").GetInt64());
         Assert.Equal(cluster.Field("digest").GetString(), cluster.Field("members")[0].GetProperty("digest").GetString());

@@ -50,15 +50,15 @@ public sealed class VisitorErrorTests
 
         async Task AssertHiddenAsync(string path, int status, string detail)
         {
-            Answer answer = await GetAsync(path);
-            Assert.Equal((status, environment == "Development"), (answer.Code, answer.Body.Contains(detail, StringComparison.Ordinal)));
+            CallResponse reply = await GetAsync(path);
+            Assert.Equal((status, environment == "Development"), (reply.Code, reply.Body.Contains(detail, StringComparison.Ordinal)));
             Assert.Contains(log.Messages, message => message.Contains(detail, StringComparison.Ordinal));
         }
 
-        async Task<Answer> GetAsync(string path)
+        async Task<CallResponse> GetAsync(string path)
         {
             using HttpResponseMessage response = await http.GetAsync(new Uri(path, UriKind.Relative));
-            return await Answer.Of(response);
+            return await CallResponse.Of(response);
         }
     }
 

@@ -75,8 +75,8 @@ public sealed class MoveTests : IDisposable
 
     private async Task<(long Revision, long Keys)> CountAsync(string url)
     {
-        JsonNode answer = JsonNode.Parse(await _etcd.EtcdctlAsync(url, "get", "/registry/", "--prefix", "--keys-only", "--limit", "1", "-w", "json"))!;
-        return ((long)answer["header"]!["revision"]!, (long?)answer["count"] ?? 0);
+        JsonNode response = JsonNode.Parse(await _etcd.EtcdctlAsync(url, "get", "/registry/", "--prefix", "--keys-only", "--limit", "1", "-w", "json"))!;
+        return ((long)response["header"]!["revision"]!, (long?)response["count"] ?? 0);
     }
 
     /// <returns>The ConfigMaps that Kubernetes has left in etcd.</returns>

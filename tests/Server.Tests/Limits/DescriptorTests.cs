@@ -128,7 +128,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     private async Task PutAsync(int node)
     {
         using StringContent body = new("""{"key":"a","value":"1"}""", Encoding.UTF8);
-        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{_cluster.Addresses[node - 1]}/put"), body);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{_cluster.Addresses[node - 1]}/put"), body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 }

@@ -136,10 +136,10 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 await clients[^1].ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
                 NetworkStream stream = clients[^1].GetStream();
                 await stream.WriteAsync(Encoding.ASCII.GetBytes($"{request} HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"));
-                using StreamReader answer = new(stream, leaveOpen: true);
-                Assert.StartsWith($"HTTP/1.1 {status}", await answer.ReadLineAsync(), StringComparison.Ordinal);
-                while (await answer.ReadLineAsync() is { Length: > 0 } header) isClosed |= header == "Connection: close";
-                Assert.Contains(word, isClosed ? await answer.ReadToEndAsync() : await answer.ReadLineAsync(), StringComparison.Ordinal);
+                using StreamReader response = new(stream, leaveOpen: true);
+                Assert.StartsWith($"HTTP/1.1 {status}", await response.ReadLineAsync(), StringComparison.Ordinal);
+                while (await response.ReadLineAsync() is { Length: > 0 } header) isClosed |= header == "Connection: close";
+                Assert.Contains(word, isClosed ? await response.ReadToEndAsync() : await response.ReadLineAsync(), StringComparison.Ordinal);
             }
             Assert.InRange(clients.Count, 1025, 3001);
         }
@@ -196,9 +196,9 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     private async Task<string> PutAsync(string address, byte[] body)
     {
         using ByteArrayContent content = new(body);
-        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{address}/put"), content);
-        if (answer.StatusCode == HttpStatusCode.TooManyRequests) Assert.NotNull(answer.Headers.RetryAfter);
-        return answer.IsSuccessStatusCode ? "ok" : JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
+        using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{address}/put"), content);
+        if (response.StatusCode == HttpStatusCode.TooManyRequests) Assert.NotNull(response.Headers.RetryAfter);
+        return response.IsSuccessStatusCode ? "ok" : JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
     }
 
     private async Task JudgeAsync(RealCluster cluster, string what)

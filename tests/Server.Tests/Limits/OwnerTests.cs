@@ -99,9 +99,9 @@ public sealed class OwnerTests : IDisposable
         await cluster.StartAsync(1);
         await SecureAsync(cluster.Nodes[1].Client.Auth);
         Uri address = new($"https://{cluster.Nodes.Endpoints[0]}");
-        List<HttpStatusCode> answers = [];
-        for (int i = 0; i <= Places; i++) answers.Add(await GetAsync(HttpOf("noisy"), new Uri(address, "/scan?prefix=own/")));
-        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Places), HttpStatusCode.TooManyRequests], answers);
+        List<HttpStatusCode> responses = [];
+        for (int i = 0; i <= Places; i++) responses.Add(await GetAsync(HttpOf("noisy"), new Uri(address, "/scan?prefix=own/")));
+        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Places), HttpStatusCode.TooManyRequests], responses);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync(HttpOf("app"), new Uri(address, "/scan?prefix=own/")));
         await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") }))).PutAsync(new() { Key = GrpcNode.Utf8("k") });
@@ -163,13 +163,13 @@ public sealed class OwnerTests : IDisposable
     public Task A_user_that_holds_all_watches_over_HTTP_loses_one_to_another_user() => RunAsync(FewConnections, async cluster =>
     {
         HttpClient noisy = Http(cluster, await TokenOfAsync(cluster, "noisy"));
-        List<HttpStatusCode> answers = [];
-        while (!answers.Contains(HttpStatusCode.TooManyRequests))
-            answers.Add(Held(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
+        List<HttpStatusCode> responses = [];
+        while (!responses.Contains(HttpStatusCode.TooManyRequests))
+            responses.Add(Held(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
 
         await using Watching admitted = await Watching.BeginAsync(cluster.Connect(Face.Http, user: "app"), "own/k");
 
-        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Count(static watch => watch.Owner.User == "noisy") == answers.Count - 2);
+        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Count(static watch => watch.Owner.User == "noisy") == responses.Count - 2);
     });
 
     [Theory]
@@ -309,8 +309,8 @@ public sealed class OwnerTests : IDisposable
 
     private static async Task<HttpStatusCode> GetAsync(HttpClient http, Uri address)
     {
-        using HttpResponseMessage answer = await http.GetAsync(address);
-        return answer.StatusCode;
+        using HttpResponseMessage response = await http.GetAsync(address);
+        return response.StatusCode;
     }
 
     /// <summary>Fills connection slots with idle connections, by default all of them.</summary>

@@ -59,9 +59,9 @@ public sealed class RejectionTests
             using TcpClient client = new();
             await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
             await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request + "\r\n\r\n"));
-            using StreamReader answer = new(client.GetStream());
+            using StreamReader response = new(client.GetStream());
             List<string> lines = [];
-            while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await answer.ReadLineAsync() is { } line) lines.Add(line);
+            while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await response.ReadLineAsync() is { } line) lines.Add(line);
             Assert.Contains(lines, line => line.StartsWith($"HTTP/1.1 {status}", StringComparison.Ordinal));
             Assert.NotEmpty(JsonDocument.Parse(lines[^1]).RootElement.GetProperty("message").GetString()!);
         }
@@ -141,14 +141,14 @@ public sealed class RejectionTests
         for (int key = 0; key < 16; key++) await cluster.PutAsync($"{key}", new string('a', 1 << 20));
         using HttpClient http = new();
         Task<HttpResponseMessage> BeginAsync() => http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/snapshot"), HttpCompletionOption.ResponseHeadersRead);
-        HttpResponseMessage[] answers = [await BeginAsync(), await BeginAsync(), await BeginAsync()];
-        Assert.Equal([200, 200, 429], answers.Select(answer => (int)answer.StatusCode));
-        answers[0].Dispose();
-        await RealCluster.UntilAsync(async () => (answers[0] = await BeginAsync()).IsSuccessStatusCode);
+        HttpResponseMessage[] responses = [await BeginAsync(), await BeginAsync(), await BeginAsync()];
+        Assert.Equal([200, 200, 429], responses.Select(response => (int)response.StatusCode));
+        responses[0].Dispose();
+        await RealCluster.UntilAsync(async () => (responses[0] = await BeginAsync()).IsSuccessStatusCode);
 
         // A backup also ends when its client has read nothing for too long.
         await RealCluster.UntilAsync(async () => (await BeginAsync()).IsSuccessStatusCode);
-        GC.KeepAlive(answers);
+        GC.KeepAlive(responses);
         await cluster[1].TerminateAsync();
         Assert.DoesNotContain(" error ", cluster.LogOf(1), StringComparison.Ordinal);
     }

@@ -97,9 +97,9 @@ public sealed class StrangerRoomTests
 
     private static async Task<bool> IsRejectedAsync(HttpClient client, string path, HttpContent body, CancellationToken cancellationToken)
     {
-        using HttpResponseMessage answer = await PostAsync(client, path, body, cancellationToken);
-        return answer.StatusCode == HttpStatusCode.TooManyRequests
-            || (answer.Headers.TryGetValues("grpc-message", out IEnumerable<string>? texts) && texts.Contains("etcdserver: too many requests"));
+        using HttpResponseMessage response = await PostAsync(client, path, body, cancellationToken);
+        return response.StatusCode == HttpStatusCode.TooManyRequests
+            || (response.Headers.TryGetValues("grpc-message", out IEnumerable<string>? texts) && texts.Contains("etcdserver: too many requests"));
     }
 
     /// <summary>A request body that never ends.</summary>

@@ -150,10 +150,10 @@ public sealed class MembershipTests(ITestOutputHelper output)
     private static async Task OrderAsync(RealCluster cluster, params string[] order)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
-        Session answer;
-        do answer = await cluster.Run(order);
-        while (answer.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
-        Assert.True(answer.ExitCode == 0, $"{string.Join(' ', order)}: {answer.Error}");
+        Session response;
+        do response = await cluster.Run(order);
+        while (response.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
+        Assert.True(response.ExitCode == 0, $"{string.Join(' ', order)}: {response.Error}");
     }
 
     /// <summary>Returns the members as a node sees them once it is up to date.</summary>

@@ -29,8 +29,8 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
         Assert.StartsWith("default-src 'none';", Assert.Single(page.Headers.GetValues("Content-Security-Policy")), StringComparison.Ordinal);
         foreach (string path in Operations.Http.Where(route => route.Value.Need != Need.Nothing && route.Key != "/ui/state").Select(route => route.Key))
         {
-            using HttpResponseMessage answer = await node.Http.GetAsync(UrlOf(path));
-            Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+            using HttpResponseMessage response = await node.Http.GetAsync(UrlOf(path));
+            Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
         }
     }
 
@@ -94,7 +94,7 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
         using HttpRequestMessage request = new(new HttpMethod(method), path) { Content = new StringContent("""{"user":"app","password":"secret:app"}""") };
         request.Headers.Add("Origin", $"http://{node.Address}");
         if (isOwn) request.Headers.Add("DEngine-Page", "1");
-        using HttpResponseMessage answer = await node.Http.SendAsync(request);
-        Assert.Equal((status, false), ((int)answer.StatusCode, answer.Headers.Contains("Access-Control-Allow-Origin")));
+        using HttpResponseMessage response = await node.Http.SendAsync(request);
+        Assert.Equal((status, false), ((int)response.StatusCode, response.Headers.Contains("Access-Control-Allow-Origin")));
     }
 }

@@ -19,8 +19,8 @@ public sealed class AcknowledgementTests
         int synced = Next(calls, written, call => IsOf(call, "fdatasync", ".seg") && IsDone(call));
         int committed = Next(calls, synced, call => IsOf(call, "pwrite64", "faster-log.commit"));
         int commitSynced = Next(calls, committed, call => IsOf(call, "fdatasync", "faster-log.commit") && IsDone(call));
-        Next(calls, commitSynced, IsAnswer);
-        Assert.Equal(-1, calls.FindIndex(0, commitSynced, call => IsAnswer(call)));
+        Next(calls, commitSynced, IsResponse);
+        Assert.Equal(-1, calls.FindIndex(0, commitSynced, call => IsResponse(call)));
     }
 
     [StraceFact]
@@ -29,8 +29,8 @@ public sealed class AcknowledgementTests
         List<string> calls = await TraceOnePutAsync("wal");
         int written = Next(calls, 0, call => IsOf(call, "pwrite64", "/wal-") && call.Contains(Value, StringComparison.Ordinal));
         int synced = Next(calls, written, call => IsOf(call, "fdatasync", "/wal-") && IsDone(call));
-        Next(calls, synced, IsAnswer);
-        Assert.Equal(-1, calls.FindIndex(0, synced, call => IsAnswer(call)));
+        Next(calls, synced, IsResponse);
+        Assert.Equal(-1, calls.FindIndex(0, synced, call => IsResponse(call)));
     }
 
     private static bool IsOf(string call, string name, string file) =>
@@ -38,7 +38,7 @@ public sealed class AcknowledgementTests
 
     private static bool IsDone(string call) => call.EndsWith("= 0", StringComparison.Ordinal);
 
-    private static bool IsAnswer(string call) =>
+    private static bool IsResponse(string call) =>
         call.StartsWith("send", StringComparison.Ordinal) && call.Contains("revision", StringComparison.Ordinal);
 
     private static int Next(List<string> calls, int from, Predicate<string> which)

@@ -271,14 +271,14 @@ public sealed class ForeignDirectoryTests : IDisposable
             return (await ready.Content.ReadAsStringAsync()).Contains(reason, StringComparison.Ordinal);
         });
         using var body = new StringContent("""{"key":"x","value":"lost"}""");
-        foreach (HttpResponseMessage answer in (HttpResponseMessage[])[
+        foreach (HttpResponseMessage response in (HttpResponseMessage[])[
             await http.GetAsync("/readyz"), await http.GetAsync("/replica"), await http.PostAsync("/put", body), await http.GetAsync("/get?key=x"),
             await http.GetAsync("/get?key=x&consistency=lease")])
         {
-            using (answer)
+            using (response)
             {
-                Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
-                string said = await answer.Content.ReadAsStringAsync();
+                Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+                string said = await response.Content.ReadAsStringAsync();
                 Assert.Contains(reason, said, StringComparison.Ordinal);
                 Assert.Contains("dengine replace 1", said, StringComparison.Ordinal);
             }

@@ -42,8 +42,8 @@ public sealed class FullDiskTests : IDisposable
         await cluster.UntilLoggedAsync(1, "The disk is full");
         foreach (string path in (string[])["get?consistency=linearizable&key=k7", "healthz", "cluster"])
         {
-            using HttpResponseMessage answer = await _http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/{path}"));
-            Assert.True(answer.IsSuccessStatusCode, $"{path}: {answer.StatusCode}");
+            using HttpResponseMessage response = await _http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/{path}"));
+            Assert.True(response.IsSuccessStatusCode, $"{path}: {response.StatusCode}");
         }
 
         string metrics = await _http.GetStringAsync(new Uri($"http://{cluster.Addresses[0]}/metrics"));
@@ -99,9 +99,9 @@ public sealed class FullDiskTests : IDisposable
         for (int written = 0; written < 220;)
         {
             Assert.True(DateTime.UtcNow < deadline, $"{written} writes, and then the disk stays full: {cluster.LogOf(1)}");
-            using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{cluster.Addresses[0]}/put"), body);
-            Assert.Contains(answer.StatusCode, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.InsufficientStorage]);
-            if (answer.StatusCode == HttpStatusCode.OK) written++;
+            using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{cluster.Addresses[0]}/put"), body);
+            Assert.Contains(response.StatusCode, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.InsufficientStorage]);
+            if (response.StatusCode == HttpStatusCode.OK) written++;
             else await Task.Delay(50);
         }
 
@@ -158,9 +158,9 @@ public sealed class FullDiskTests : IDisposable
     private async Task<(HttpStatusCode Status, string Body)> PutAsync(RealCluster cluster, int key, List<int> acknowledged)
     {
         using StringContent body = new($$"""{"key":"k{{key}}","value":"{{new string('v', ValueBytes)}}"}""", Encoding.UTF8);
-        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"http://{cluster.Addresses[0]}/put"), body);
-        if (answer.StatusCode == HttpStatusCode.OK) acknowledged.Add(key);
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{cluster.Addresses[0]}/put"), body);
+        if (response.StatusCode == HttpStatusCode.OK) acknowledged.Add(key);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Writes until a put gets the wanted status. Only 507 and, for the write that fills the disk, 504 are allowed as errors.</summary>
@@ -169,9 +169,9 @@ public sealed class FullDiskTests : IDisposable
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
         for (int key = 1000; DateTime.UtcNow < deadline; key++)
         {
-            (HttpStatusCode Status, string Body) answer = await PutAsync(cluster, key, acknowledged);
-            Assert.Contains(answer.Status, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.InsufficientStorage, HttpStatusCode.GatewayTimeout]);
-            if (answer.Status == wanted) return answer;
+            (HttpStatusCode Status, string Body) response = await PutAsync(cluster, key, acknowledged);
+            Assert.Contains(response.Status, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.InsufficientStorage, HttpStatusCode.GatewayTimeout]);
+            if (response.Status == wanted) return response;
             if (wanted == HttpStatusCode.OK) await Task.Delay(50);
         }
 
@@ -183,8 +183,8 @@ public sealed class FullDiskTests : IDisposable
     {
         try
         {
-            using HttpResponseMessage answer = await _http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/{path}"));
-            return answer.StatusCode;
+            using HttpResponseMessage response = await _http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/{path}"));
+            return response.StatusCode;
         }
         catch (HttpRequestException)
         {
@@ -194,7 +194,7 @@ public sealed class FullDiskTests : IDisposable
 
     private async Task<long> NumberAsync(RealCluster cluster, int node, string name)
     {
-        using JsonDocument answer = JsonDocument.Parse(await _http.GetStringAsync(new Uri($"http://{cluster.Addresses[node - 1]}/cluster")));
-        return answer.RootElement.GetProperty(name).GetInt64();
+        using JsonDocument response = JsonDocument.Parse(await _http.GetStringAsync(new Uri($"http://{cluster.Addresses[node - 1]}/cluster")));
+        return response.RootElement.GetProperty(name).GetInt64();
     }
 }

@@ -192,8 +192,8 @@ public sealed class FullStoreTests : IDisposable
         for (int rejections = 0; rejections < 20;)
         {
             (string path, object body) = write(count);
-            (HttpStatusCode status, JsonElement answer) = await PostAsync(cluster, 1, path, body);
-            Assert.True(status is HttpStatusCode.OK or >= HttpStatusCode.TooManyRequests, answer.ToString());
+            (HttpStatusCode status, JsonElement response) = await PostAsync(cluster, 1, path, body);
+            Assert.True(status is HttpStatusCode.OK or >= HttpStatusCode.TooManyRequests, response.ToString());
             if (status == HttpStatusCode.OK) (count, rejections) = (count + 1, 0);
             if (status == HttpStatusCode.InsufficientStorage) rejections++;
             if (status != HttpStatusCode.OK) await Task.Delay(50);
@@ -208,14 +208,14 @@ public sealed class FullStoreTests : IDisposable
 
     private async Task<JsonElement> MustAsync(RealCluster cluster, string path, object body)
     {
-        (HttpStatusCode status, JsonElement answer) = await PostAsync(cluster, 1, path, body);
-        Assert.True(status == HttpStatusCode.OK, $"{path}: {answer}");
-        return answer;
+        (HttpStatusCode status, JsonElement response) = await PostAsync(cluster, 1, path, body);
+        Assert.True(status == HttpStatusCode.OK, $"{path}: {response}");
+        return response;
     }
 
     private async Task<(HttpStatusCode Status, JsonElement Answer)> PostAsync(RealCluster cluster, int node, string path, object body)
     {
-        using HttpResponseMessage answer = await _http.PostAsJsonAsync(UriOf(cluster, node, path), body);
-        return (answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>());
+        using HttpResponseMessage response = await _http.PostAsJsonAsync(UriOf(cluster, node, path), body);
+        return (response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>());
     }
 }

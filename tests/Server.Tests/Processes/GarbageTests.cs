@@ -63,11 +63,11 @@ public sealed class GarbageTests(ITestOutputHelper output)
         IPEndPoint target = IPEndPoint.Parse(cluster.Addresses[0]);
         Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
         long? memory = cluster[1].PeakMemory;
-        string[] answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => PostAsync(target, 100 << 20, isChunked)));
-        Assert.All(answers, answer =>
+        string[] responses = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => PostAsync(target, 100 << 20, isChunked)));
+        Assert.All(responses, response =>
         {
-            Assert.StartsWith("HTTP/1.1 413 ", answer, StringComparison.Ordinal);
-            Assert.Contains("\"too_large\"", answer, StringComparison.Ordinal);
+            Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
+            Assert.Contains("\"too_large\"", response, StringComparison.Ordinal);
         });
         Assert.Equal(0, (await cluster.Run("put", "k", "w")).ExitCode);
         Assert.Empty(LinesWith(cluster[1].Said, " error "));
@@ -168,8 +168,8 @@ public sealed class GarbageTests(ITestOutputHelper output)
             await socket.ConnectAsync(target);
             await socket.SendAsync(bytes);
             socket.Shutdown(SocketShutdown.Send);
-            byte[] answer = new byte[4096];
-            while (await socket.ReceiveAsync(answer) > 0)
+            byte[] response = new byte[4096];
+            while (await socket.ReceiveAsync(response) > 0)
             {
                 // Reads until the node closes the connection.
             }
@@ -195,10 +195,10 @@ public sealed class GarbageTests(ITestOutputHelper output)
         {
             for (int sent = 0; sent < bodyBytes; sent += ChunkBytes) await socket.SendAsync(piece);
         });
-        byte[] answer = new byte[4096];
-        int count = await socket.ReceiveAsync(answer).WaitAsync(RealCluster.Patience);
+        byte[] response = new byte[4096];
+        int count = await socket.ReceiveAsync(response).WaitAsync(RealCluster.Patience);
         socket.Dispose();
         await Record.ExceptionAsync(() => sending);
-        return Encoding.UTF8.GetString(answer, 0, count);
+        return Encoding.UTF8.GetString(response, 0, count);
     }
 }

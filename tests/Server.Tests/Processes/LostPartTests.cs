@@ -61,8 +61,8 @@ public sealed class LostPartTests
     {
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri(url));
-            return answer.StatusCode;
+            using HttpResponseMessage response = await http.GetAsync(new Uri(url));
+            return response.StatusCode;
         }
         catch (HttpRequestException)
         {

@@ -42,14 +42,14 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
         string after = "";
         while (true)
         {
-            using JsonDocument answer = JsonDocument.Parse(await GetAsync(node, $"/scan?prefix={prefix}&limit=1000{after}"));
-            foreach (JsonElement entry in answer.RootElement.GetProperty("entries").EnumerateArray())
+            using JsonDocument response = JsonDocument.Parse(await GetAsync(node, $"/scan?prefix={prefix}&limit=1000{after}"));
+            foreach (JsonElement entry in response.RootElement.GetProperty("entries").EnumerateArray())
             {
                 string key = entry.GetProperty("key").GetString()!;
                 found.Add(key, entry.GetProperty("value").GetString()!);
                 after = $"&after={key}";
             }
-            if (!answer.RootElement.GetProperty("more").GetBoolean()) return found;
+            if (!response.RootElement.GetProperty("more").GetBoolean()) return found;
         }
     }
 
@@ -62,8 +62,8 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
             List<(long Applied, string? Digest)> states = [];
             for (int node = 1; node <= cluster.Addresses.Count; node++)
             {
-                using JsonDocument answer = JsonDocument.Parse(await GetAsync(node, "/cluster"));
-                states.Add((answer.RootElement.GetProperty("applied_index").GetInt64(), answer.RootElement.GetProperty("digest").GetString()));
+                using JsonDocument response = JsonDocument.Parse(await GetAsync(node, "/cluster"));
+                states.Add((response.RootElement.GetProperty("applied_index").GetInt64(), response.RootElement.GetProperty("digest").GetString()));
             }
 
             if (states.Distinct().Count() == 1) return null;

@@ -80,8 +80,8 @@ public sealed class RollingRestartTests
             put.Headers.ConnectionClose = true;
             try
             {
-                using HttpResponseMessage answer = await http.SendAsync(put);
-                Assert.DoesNotContain("still starting", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+                using HttpResponseMessage response = await http.SendAsync(put);
+                Assert.DoesNotContain("still starting", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             }
             catch (HttpRequestException rejected) when (WasNotTaken(rejected))
             {
@@ -131,8 +131,8 @@ public sealed class RollingRestartTests
         await repeat(() => AtAnyAsync(ref first, async node =>
         {
             using StringContent body = new("""{"key":"http","value":""}""");
-            using HttpResponseMessage answer = await client.PostAsync($"http://{cluster.Addresses[node]}/put", body);
-            if (answer.StatusCode != HttpStatusCode.OK) throw new HttpRequestException(await answer.Content.ReadAsStringAsync());
+            using HttpResponseMessage response = await client.PostAsync($"http://{cluster.Addresses[node]}/put", body);
+            if (response.StatusCode != HttpStatusCode.OK) throw new HttpRequestException(await response.Content.ReadAsStringAsync());
         }));
     }
 

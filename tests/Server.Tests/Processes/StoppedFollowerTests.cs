@@ -43,9 +43,9 @@ public sealed class StoppedFollowerTests
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
         while (true)
         {
-            Http.Answer answer;
-            using (HttpResponseMessage response = await http.GetAsync(get)) answer = await Http.Answer.Of(response);
-            if (answer.Code == 200) return answer.Field("value").GetString();
+            Http.CallResponse reply;
+            using (HttpResponseMessage response = await http.GetAsync(get)) reply = await Http.CallResponse.Of(response);
+            if (reply.Code == 200) return reply.Field("value").GetString();
             if (DateTime.UtcNow > deadline) return null;
             await Task.Delay(20);
         }

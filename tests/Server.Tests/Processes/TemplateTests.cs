@@ -87,8 +87,8 @@ public sealed partial class TemplateTests : IDisposable
         await RenderAsync();
         RealNode node = Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);
 
-        await Waiting.UntilAsync(() => AnswersAsync("127.0.0.1", 1, "/healthz"), () => node.Said);
-        Assert.Equal(hasIPv6, await AnswersAsync("[::1]", 1, "/healthz"));
+        await Waiting.UntilAsync(() => RespondsAsync("127.0.0.1", 1, "/healthz"), () => node.Said);
+        Assert.Equal(hasIPv6, await RespondsAsync("[::1]", 1, "/healthz"));
     }
 
     [FactWith(Helm.Program)]
@@ -106,7 +106,7 @@ public sealed partial class TemplateTests : IDisposable
         async Task StartReadyAsync(params int[] pods)
         {
             RealNode[] started = [.. pods.Select(pod => Start(pod, ConfigurationOf(pod), "[::1]", hasIPv6: true))];
-            foreach ((int pod, RealNode node) in pods.Zip(started)) await Waiting.UntilAsync(() => AnswersAsync("[::1]", pod, "/readyz"), () => node.Said);
+            foreach ((int pod, RealNode node) in pods.Zip(started)) await Waiting.UntilAsync(() => RespondsAsync("[::1]", pod, "/readyz"), () => node.Said);
         }
 
         async Task<int> VotersAsync()
@@ -165,7 +165,7 @@ public sealed partial class TemplateTests : IDisposable
         return _nodes[^1];
     }
 
-    private async Task<bool> AnswersAsync(string host, int pod, string path)
+    private async Task<bool> RespondsAsync(string host, int pod, string path)
     {
         using GatewayClient probe = new($"{host}:{_monitoringPorts[pod - 1]}");
         try

@@ -120,8 +120,8 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         {
             using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
             (request.Content, request.Headers.Authorization) = (json is null ? null : new StringContent(json.Replace('\'', '"')), new AuthenticationHeaderValue("Bearer", token));
-            using HttpResponseMessage answer = await node.Http.SendAsync(request);
-            return (int)answer.StatusCode == 429 && answer.Headers.RetryAfter is not null ? await answer.Content.ReadAsStringAsync() : null;
+            using HttpResponseMessage response = await node.Http.SendAsync(request);
+            return (int)response.StatusCode == 429 && response.Headers.RetryAfter is not null ? await response.Content.ReadAsStringAsync() : null;
         }
     }
 
@@ -190,10 +190,10 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.True(await store.RevokeLeaseAsync(owned));
     }
 
-    private static void AssertRejected(int status, string text, (int Status, string Text) answer)
+    private static void AssertRejected(int status, string text, (int Status, string Text) response)
     {
-        Assert.Contains(text, answer.Text, StringComparison.Ordinal);
-        Assert.Equal(status, answer.Status);
+        Assert.Contains(text, response.Text, StringComparison.Ordinal);
+        Assert.Equal(status, response.Status);
     }
 
     private DEngineClient Connect(string user, TimeSpan timeout) =>

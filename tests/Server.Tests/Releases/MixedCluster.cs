@@ -50,9 +50,9 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     /// <summary>Runs all later commands as this user. All later HTTP requests carry the one token that node 1 issues now.</summary>
     public async Task LogInAsync(string user, string password)
     {
-        string? answer = null;
-        await RealCluster.UntilAsync(async () => (answer = await AskAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
-        _token = JsonDocument.Parse(answer!).RootElement.GetProperty("token").GetString();
+        string? response = null;
+        await RealCluster.UntilAsync(async () => (response = await AskAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
+        _token = JsonDocument.Parse(response!).RootElement.GetProperty("token").GetString();
         _login = ["--user", $"{user}:{password}"];
     }
 

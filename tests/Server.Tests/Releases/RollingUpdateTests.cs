@@ -178,10 +178,10 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "3");
         await cluster.RestartAsync(2, isReleased: false);
         await cluster.RunAsync("transfer", "1");
-        Session answer = await cluster.UntilSaysAsync($"feature level {level}", "upgrade");
-        Assert.Equal(level == Newest ? 0 : 1, answer.ExitCode);
+        Session response = await cluster.UntilSaysAsync($"feature level {level}", "upgrade");
+        Assert.Equal(level == Newest ? 0 : 1, response.ExitCode);
         if (level == Newest) return;
-        Assert.Contains("node 3 runs an older version", answer.Error, StringComparison.Ordinal);
+        Assert.Contains("node 3 runs an older version", response.Error, StringComparison.Ordinal);
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
     }
 

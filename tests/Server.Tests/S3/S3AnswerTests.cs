@@ -4,7 +4,7 @@ using DEngine.S3;
 namespace DEngine.Server.Tests.S3;
 
 /// <summary>S3 addresses, and responses that come only from servers other than the one that the tests run.</summary>
-public sealed class S3AnswerTests
+public sealed class S3ResponseTests
 {
     private static readonly EngineServices Services = new EngineServices().WithS3();
 

@@ -56,7 +56,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [Fact]
     public async Task A_profile_gives_credentials_and_region()
     {
-        using ScriptedServer s3 = new(Answer);
+        using ScriptedServer s3 = new(Respond);
         string config = Write("config", "[profile mine]\nregion = eu-north-1\n");
         string keys = Write("credentials", "[mine]\naws_access_key_id = of-profile\naws_secret_access_key = hunter2\n");
         _ = await ListAsync(s3.Location, "AWS_PROFILE=mine", $"AWS_CONFIG_FILE={config}", $"AWS_SHARED_CREDENTIALS_FILE={keys}");
@@ -66,14 +66,14 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [Fact]
     public async Task A_service_account_of_Kubernetes_assumes_its_role()
     {
-        using ScriptedServer aws = new(Answer);
+        using ScriptedServer aws = new(Respond);
         _ = await ListAsync("s3://backups/a", $"AWS_ENDPOINT_URL={aws.Endpoint}", "AWS_REGION=eu-west-1", "AWS_ROLE_ARN=arn:aws:iam::123456789012:role/backups",
             $"AWS_WEB_IDENTITY_TOKEN_FILE={Write("token", "of-the-pod")}");
         Assert.Matches("(?s)^GET /backups.*Credential=of-role/[0-9]+/eu-west-1/s3/", aws.Requests.Last());
     }
 
     /// <summary>Responds as S3 to a GET, and otherwise as STS.</summary>
-    private static (int, string) Answer(HttpListenerRequest request) => (200, request.HttpMethod == "GET" ? ScriptedServer.EmptyListing : $"""
+    private static (int, string) Respond(HttpListenerRequest request) => (200, request.HttpMethod == "GET" ? ScriptedServer.EmptyListing : $"""
         <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
         <AccessKeyId>of-role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>{Token}</SessionToken><Expiration>{DateTime.UtcNow.AddHours(1):s}Z</Expiration>
         </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>

@@ -11,7 +11,7 @@ internal sealed class ScriptedServer : IDisposable
 
     private readonly HttpListener _listener = new();
 
-    public ScriptedServer(Func<HttpListenerRequest, (int Status, string Body)> answer)
+    public ScriptedServer(Func<HttpListenerRequest, (int Status, string Body)> response)
     {
         _listener.Prefixes.Add($"{Endpoint}/");
         _listener.Start();
@@ -21,7 +21,7 @@ internal sealed class ScriptedServer : IDisposable
             {
                 HttpListenerContext call = await _listener.GetContextAsync();
                 Requests.Enqueue($"{call.Request.HttpMethod} {call.Request.RawUrl}\n{call.Request.Headers}");
-                (call.Response.StatusCode, string body) = answer(call.Request);
+                (call.Response.StatusCode, string body) = response(call.Request);
                 if (Date is { } date) call.Response.Headers["Date"] = date.ToString("R");
                 await call.Request.InputStream.CopyToAsync(Stream.Null);
                 call.Response.Close(Encoding.UTF8.GetBytes(body), willBlock: true);

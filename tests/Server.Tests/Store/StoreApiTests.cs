@@ -19,7 +19,7 @@ public sealed class StoreApiTests(ServedNode node)
         foreach ((string query, string keys) in cases) Assert.Equal((query, keys), (query, (await node.Get($"/scan?{query}")).Keys()));
         Assert.False((await node.Get("/scan?prefix=r/&keys_only=true")).Field("entries")[0].TryGetProperty("value", out _));
 
-        Answer deleted = await node.Send("/delete", "{'prefix':'r/'}");
+        CallResponse deleted = await node.Send("/delete", "{'prefix':'r/'}");
         Assert.Equal((true, 3), (deleted.Field("succeeded").GetBoolean(), deleted.Field("deleted").GetInt32()));
         Assert.False((await node.Send("/delete", "{'prefix':'r/'}")).Field("succeeded").GetBoolean());
         Assert.Equal(200, (await node.Get("/get?key=r0")).Code);
@@ -36,8 +36,8 @@ public sealed class StoreApiTests(ServedNode node)
              'failure':[{'get':{'key':'t/a'}}]}
             """;
 
-        Answer done = await node.Send("/txn", body);
-        Answer again = await node.Send("/txn", body);
+        CallResponse done = await node.Send("/txn", body);
+        CallResponse again = await node.Send("/txn", body);
 
         long revision = done.Field("revision").GetInt64();
         Assert.Equal(
@@ -53,7 +53,7 @@ public sealed class StoreApiTests(ServedNode node)
     {
         await node.Send("/txn", "{'success':[{'put':{'key':'/wE=','key_encoding':'base64','value':'/g=='}}],'encoding':'base64'}");
 
-        Answer replaced = await node.Send("/txn", """
+        CallResponse replaced = await node.Send("/txn", """
             {'key_encoding':'base64','compare':[{'key':'/wE=','target':'value','op':'=','value':'/g==','encoding':'base64'}],
              'success':[{'put':{'key':'/wE=','value':'text','previous':true}}]}
             """);
@@ -69,8 +69,8 @@ public sealed class StoreApiTests(ServedNode node)
         long held = 0;
         await RealCluster.UntilAsync(() => Task.FromResult(node.Memory.TryHold(ref held, 1L << 40)));
 
-        Answer wrote = await node.Send("/txn", "{'success':[{'put':{'key':'beside','value':'v'}},{'get':{'key':'long'}}]}");
-        Answer read = await node.Send("/txn", "{'success':[{'get':{'key':'long'}}]}");
+        CallResponse wrote = await node.Send("/txn", "{'success':[{'put':{'key':'beside','value':'v'}},{'get':{'key':'long'}}]}");
+        CallResponse read = await node.Send("/txn", "{'success':[{'get':{'key':'long'}}]}");
         node.Memory.Release(ref held);
 
         Assert.Equal(20_000, wrote.Field("responses")[1].GetProperty("get").GetProperty("entries")[0].GetProperty("value").GetString()!.Length);
@@ -83,15 +83,15 @@ public sealed class StoreApiTests(ServedNode node)
         string value = string.Concat(Enumerable.Repeat("grüß ☺\n", 90_000));
         for (int i = 0; i < 6; i++) await node.Post("/put", JsonSerializer.Serialize(new { key = $"paged/{i}", value }));
 
-        Answer got = await node.Get("/get?key=paged/0");
-        Answer first = await node.Get("/scan?prefix=paged/"), second = await node.Get("/scan?prefix=paged/&after=paged/3");
-        Answer sorted = await node.Get("/scan?prefix=paged/&order=revision&descending=true&limit=2");
-        Answer replaced = await node.Send("/txn", "{'success':[{'put':{'key':'paged/0','value':'v','previous':true}},{'delete':{'prefix':'paged/5','previous':true}}]}");
+        CallResponse got = await node.Get("/get?key=paged/0");
+        CallResponse first = await node.Get("/scan?prefix=paged/"), second = await node.Get("/scan?prefix=paged/&after=paged/3");
+        CallResponse sorted = await node.Get("/scan?prefix=paged/&order=revision&descending=true&limit=2");
+        CallResponse replaced = await node.Send("/txn", "{'success':[{'put':{'key':'paged/0','value':'v','previous':true}},{'delete':{'prefix':'paged/5','previous':true}}]}");
 
         Assert.Equal(value, got.Field("value").GetString());
         Assert.Equal(
             [("paged/0 paged/1 paged/2 paged/3", true), ("paged/4 paged/5", false), ("paged/5 paged/4", true)],
-            ((Answer[])[first, second, sorted]).Select(static page => (page.Keys(), page.Field("more").GetBoolean())));
+            ((CallResponse[])[first, second, sorted]).Select(static page => (page.Keys(), page.Field("more").GetBoolean())));
         Assert.Equal(got.Body.TrimEnd(), replaced.Field("responses")[0].GetProperty("put").GetProperty("previous").GetRawText());
         Assert.Equal(got.Body, (await node.Get($"/get?key=paged/0&revision={first.Field("revision")}")).Body);
         Assert.Equal(value, replaced.Field("responses")[1].GetProperty("delete").GetProperty("previous")[0].GetProperty("value").GetString());
@@ -100,14 +100,14 @@ public sealed class StoreApiTests(ServedNode node)
     [Fact]
     public async Task The_id_of_a_lease_is_a_string_in_responses_and_may_be_a_number_in_requests()
     {
-        Answer granted = await node.Send("/lease/grant", "{'ttl_secs':600}");
+        CallResponse granted = await node.Send("/lease/grant", "{'ttl_secs':600}");
         string id = granted.Field("id").GetString()!;
         Assert.Equal($"{{'id':'{id}','ttl_secs':600}}", granted.Text());
         await node.Send("/put", $"{{'key':'held/1','value':'v','lease':'{id}'}}");
         await node.Send("/txn", $"{{'success':[{{'put':{{'key':'held/2','value':'v','lease':{id}}}}}]}}");
 
         Assert.Equal(id, (await node.Get("/get?key=held/1")).Field("lease").GetString());
-        Answer shown = await node.Get($"/lease?id={id}&keys=true");
+        CallResponse shown = await node.Get($"/lease?id={id}&keys=true");
         Assert.EndsWith("'granted_ttl_secs':600,'key_count':2,'keys':[{'key':'held/1'},{'key':'held/2'}]}", shown.Text(), StringComparison.Ordinal);
         Assert.Equal(granted.Body, (await node.Send("/lease/keepalive", $"{{'id':{id}}}")).Body);
 
@@ -180,10 +180,10 @@ public sealed class StoreApiTests(ServedNode node)
         foreach (int count in new[] { 129, 50_000 }) await AssertRejected("/txn", Gets(count), "128");
     }
 
-    private static void AssertRejected(Answer answer, string reason)
+    private static void AssertRejected(CallResponse response, string reason)
     {
-        Assert.Equal((400, "invalid_request"), answer.Error());
-        Assert.Contains(reason, answer.Field("message").GetString(), StringComparison.Ordinal);
+        Assert.Equal((400, "invalid_request"), response.Error());
+        Assert.Contains(reason, response.Field("message").GetString(), StringComparison.Ordinal);
     }
 
     private async Task AssertRejected(string path, string body, string reason)

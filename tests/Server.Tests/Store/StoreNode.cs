@@ -10,7 +10,7 @@ public sealed class StoreNode : ICollectionFixture<ServedNode>;
 internal static class StoreRequests
 {
     /// <summary>Posts JSON that is written with single quotes.</summary>
-    public static Task<Answer> Send(this ServedNode node, string path, string json) => node.Post(path, json.Replace('\'', '"'));
+    public static Task<CallResponse> Send(this ServedNode node, string path, string json) => node.Post(path, json.Replace('\'', '"'));
 
     /// <returns>The revision.</returns>
     public static async Task<long> Put(this ServedNode node, string key, string value) =>
@@ -25,9 +25,9 @@ internal static class StoreRequests
     }
 
     /// <summary>The body with single quotes, and without its newline.</summary>
-    public static string Text(this Answer answer) => answer.Body.Replace('"', '\'').TrimEnd();
+    public static string Text(this CallResponse response) => response.Body.Replace('"', '\'').TrimEnd();
 
-    public static string Keys(this Answer scan) => string.Join(' ', scan.Field("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
+    public static string Keys(this CallResponse scan) => string.Join(' ', scan.Field("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
 
-    public static (int, string?) Error(this Answer answer) => (answer.Code, answer.Field("error").GetString());
+    public static (int, string?) Error(this CallResponse response) => (response.Code, response.Field("error").GetString());
 }

@@ -41,7 +41,7 @@ public sealed class WatchApiTests(ServedNode node)
     public async Task A_watch_with_a_Last_Event_ID_in_the_future_fails_with_history_changed()
     {
         using EventSource stranger = await EventSource.OpenAsync(node.Client, "key=later", lastEventId: await node.Put("later", "0") + 1_000);
-        Assert.Equal((410, "history_changed"), (await Answer.Of(stranger.Response)).Error());
+        Assert.Equal((410, "history_changed"), (await CallResponse.Of(stranger.Response)).Error());
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class WatchApiTests(ServedNode node)
         using EventSource other = await EventSource.OpenAsync(node.Client, "key=branched", seen, $"{history[..16]}-{1:x16}");
 
         Assert.Equal(HttpStatusCode.OK, same.Response.StatusCode);
-        Assert.Equal((410, "history_changed"), (await Answer.Of(other.Response)).Error());
+        Assert.Equal((410, "history_changed"), (await CallResponse.Of(other.Response)).Error());
     }
 
     [Fact]

@@ -146,7 +146,7 @@ public sealed class BothProtocolsTests
     {
         Uri uri = new(path, UriKind.Relative);
         using StringContent content = new(body ?? "");
-        using HttpResponseMessage answer = body is null ? await http.GetAsync(uri) : await http.PostAsync(uri, content);
-        return (answer.StatusCode, answer.Version, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = body is null ? await http.GetAsync(uri) : await http.PostAsync(uri, content);
+        return (response.StatusCode, response.Version, await response.Content.ReadAsStringAsync());
     }
 }

@@ -44,9 +44,9 @@ public sealed class TlsPortTests
             TlsCertificates certificates = InCode(shown, cluster.Authority);
             using HttpClient http = Https(certificates);
             using StringContent body = new("""{"key":"k","value":"v"}""");
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/put"), body);
-            Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-            Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            using HttpResponseMessage response = await http.PostAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/put"), body);
+            Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+            Assert.Contains(reason, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.Contains(reason, await RejectionAsync(cluster, ConnectionRole.Client, certificates), StringComparison.Ordinal);
             Assert.Contains(reason, await RejectionAsync(cluster, ConnectionRole.Peer, certificates), StringComparison.Ordinal);
         }
@@ -78,11 +78,11 @@ public sealed class TlsPortTests
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(3, lastIsWitness: true);
-        Assert.Contains("a witness stores no users", await AnswerToAsync(Issue(cluster.Authority, "ada")), StringComparison.Ordinal);
-        Assert.Contains("no data loss to accept", await AnswerToAsync(Issue(cluster.Authority, "root")), StringComparison.Ordinal);
-        Assert.Contains("no data loss to accept", await AnswerToAsync(Issue(cluster.Authority, "node", Loopback)), StringComparison.Ordinal);
+        Assert.Contains("a witness stores no users", await ResponseToAsync(Issue(cluster.Authority, "ada")), StringComparison.Ordinal);
+        Assert.Contains("no data loss to accept", await ResponseToAsync(Issue(cluster.Authority, "root")), StringComparison.Ordinal);
+        Assert.Contains("no data loss to accept", await ResponseToAsync(Issue(cluster.Authority, "node", Loopback)), StringComparison.Ordinal);
 
-        async Task<string> AnswerToAsync(IssuedCertificate shown)
+        async Task<string> ResponseToAsync(IssuedCertificate shown)
         {
             cluster.Write("client", shown);
             return (await Session.Run(["accept-loss", "--yes", .. cluster.ArgumentsFor(3)])).Error;

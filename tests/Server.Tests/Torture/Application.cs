@@ -23,7 +23,7 @@ internal static class Application
         EngineServices services = new()
         {
             StateMachines = { [Ledger.ServiceName] = () => new Ledger() },
-            Calls = { [Ledger.ServiceName] = new CallHandlers().Add<Ledger.Shout, long>(Ledger.AnswerAsync, new() { Concurrency = 64 }) },
+            Calls = { [Ledger.ServiceName] = new CallHandlers().Add<Ledger.Shout, long>(Ledger.RespondAsync, new() { Concurrency = 64 }) },
             LoggerFactory = loggers,
             OnFatal = error => fatal.TrySetResult(error),
         };

@@ -52,8 +52,8 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
             return true;
         });
         if (!rows.SequenceEqual(keys.Rows))
-            throw new WrongAnswerException("the restored keys differ", $"revision {revision}", Texts.List(keys.Rows.Except(rows)), Texts.List(rows.Except(keys.Rows)));
-        if (head != ledger) throw new WrongAnswerException("the restored service differs", $"revision {revision}", $"{ledger}", $"{head}");
+            throw new WrongResponseException("the restored keys differ", $"revision {revision}", Texts.List(keys.Rows.Except(rows)), Texts.List(rows.Except(keys.Rows)));
+        if (head != ledger) throw new WrongResponseException("the restored service differs", $"revision {revision}", $"{ledger}", $"{head}");
     }
 
     private async Task RunAsync(params string[] arguments)
@@ -76,14 +76,14 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
             states = [.. views.Select(view => ((long?)view?["applied_index"], (string?)view?["digest"]))];
             return states.All(state => state.Applied is not null && state.Applied == states[0].Applied);
         });
-        if (states.Distinct().Count() > 1) throw new WrongAnswerException("the replicas differ", "applied index and digest of each", "one digest", Texts.List(states));
+        if (states.Distinct().Count() > 1) throw new WrongResponseException("the replicas differ", "applied index and digest of each", "one digest", Texts.List(states));
     }
 
-    private async Task<Answer> DoneAsync(string what, Func<Task<Answer>> call)
+    private async Task<CallResponse> DoneAsync(string what, Func<Task<CallResponse>> call)
     {
-        Answer? answer = null;
-        await Patiently.UntilAsync(what, async () => (answer = await call()).Outcome == Outcome.Done, abort, () => answer?.Text);
-        return answer!;
+        CallResponse? response = null;
+        await Patiently.UntilAsync(what, async () => (response = await call()).Outcome == Outcome.Done, abort, () => response?.Text);
+        return response!;
     }
 
     /// <summary>Waits for a condition and retries failed requests, because a busy machine may still cause an election or a timeout.</summary>
@@ -98,7 +98,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
             {
                 return await isSo();
             }
-            catch (Exception error) when (Link.AnswerOf(error) is not null)
+            catch (Exception error) when (Link.ResponseOf(error) is not null)
             {
                 last = error;
                 return false;

@@ -25,7 +25,7 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
     public static EchoKind EchoOf(long number) => (EchoKind)(Math.Abs(number) % 3);
 
     /// <summary>The call handler, a stand-in for an external system. It takes the command's delay, and at first fails for some calls.</summary>
-    public static async Task<long> AnswerAsync(Shout shout, CallAttempt attempt, CancellationToken cancellationToken)
+    public static async Task<long> RespondAsync(Shout shout, CallAttempt attempt, CancellationToken cancellationToken)
     {
         if (attempt.Number <= shout.Number % 4) throw new IOException("No one answers yet.");
         await Task.Delay(shout.DelayMs, cancellationToken);

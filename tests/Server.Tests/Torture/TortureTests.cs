@@ -27,7 +27,7 @@ public sealed class TortureTests(ITestOutputHelper output)
     public async Task A_run_fails_if_eventual_reads_are_passed_off_as_linearizable()
     {
         using TortureRun run = new(new TorturePlan(TimeSpan.FromMinutes(10), Seed: 1) { Cheats = true }, Parent, output.WriteLine);
-        Assert.StartsWith("a read is stale", Assert.IsType<WrongAnswerException>(await run.RunAsync()).What, StringComparison.Ordinal);
+        Assert.StartsWith("a read is stale", Assert.IsType<WrongResponseException>(await run.RunAsync()).What, StringComparison.Ordinal);
         Directory.Delete(run.Folder, recursive: true);
     }
 }

@@ -63,8 +63,8 @@ public sealed class TraceTests : IDisposable
         async Task PostAsync(string path, string json, string parent)
         {
             using HttpRequestMessage request = new(HttpMethod.Post, path) { Content = new StringContent(json), Headers = { { "traceparent", parent } } };
-            using HttpResponseMessage answer = await http.SendAsync(request);
-            answer.EnsureSuccessStatusCode();
+            using HttpResponseMessage response = await http.SendAsync(request);
+            response.EnsureSuccessStatusCode();
         }
     }
 
@@ -76,11 +76,11 @@ public sealed class TraceTests : IDisposable
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         await using DEngineClient native = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60s");
         IKeyValueClient client = isRemote ? native : cluster[1].Client;
-        TaskCompletionSource answered = new();
+        TaskCompletionSource responded = new();
         _listener.ActivityStopped = span =>
         {
             if (span.TraceId != _trace) return;
-            answered.Task.Wait(RealCluster.Patience);
+            responded.Task.Wait(RealCluster.Patience);
             _spans.Enqueue(span);
             throw new InvalidOperationException("the collector is down");
         };
@@ -90,7 +90,7 @@ public sealed class TraceTests : IDisposable
             {
                 await client.PutAsync("k", "v");
                 Assert.Empty(_spans);
-                answered.SetResult();
+                responded.SetResult();
             },
             ActivityStatusCode.Unset,
             isRemote ? "dengine.put" : "dengine.write");

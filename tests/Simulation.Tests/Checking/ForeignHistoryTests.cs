@@ -46,10 +46,10 @@ public sealed class ForeignHistoryTests
     [InlineData("utf-16", true, "not linearizable")]
     [InlineData("utf-16", false, "standard input:1: not UTF-8")]
     [InlineData("latin1", false, "standard input:1: not UTF-8")]
-    public void A_supported_encoding_is_read_and_any_other_is_reported(string name, bool hasMark, string answer)
+    public void A_supported_encoding_is_read_and_any_other_is_reported(string name, bool hasMark, string response)
     {
         Encoding encoding = Encoding.GetEncoding(name);
-        Assert.StartsWith(answer, Check([.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(Stale)]), StringComparison.Ordinal);
+        Assert.StartsWith(response, Check([.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(Stale)]), StringComparison.Ordinal);
     }
 
     [Fact]

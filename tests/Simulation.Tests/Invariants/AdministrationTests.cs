@@ -17,17 +17,17 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options);
-        void Answer(ulong token, ulong next, OrderStatus status, params NodeEvent[] told)
+        void Respond(ulong token, ulong next, OrderStatus status, params NodeEvent[] told)
         {
             checker.BeforeRequest();
             checker.OnSent(new OrderResponse(1, next, new OrderAnswer(status)));
             checker.OnRequest(new OrderRequest(1, token, MemberOrder.Transfer(N1)), [.. told], stage[1].Now);
         }
 
-        Answer(0, 7, OrderStatus.Confirming);
-        Answer(7, 8, OrderStatus.Confirming);
-        Red("OPR", "without a valid token", () => Answer(7, 9, OrderStatus.Confirming));
-        Red("OPR", "before a quorum", () => Answer(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
+        Respond(0, 7, OrderStatus.Confirming);
+        Respond(7, 8, OrderStatus.Confirming);
+        Red("OPR", "without a valid token", () => Respond(7, 9, OrderStatus.Confirming));
+        Red("OPR", "before a quorum", () => Respond(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class AdministrationTests
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
         MemberOrder order = MemberOrder.Transfer(N2);
-        void Answer(ulong token, OrderStatus status, params NodeEvent[] told)
+        void Respond(ulong token, OrderStatus status, params NodeEvent[] told)
         {
             checker.BeforeRequest();
             if (status == OrderStatus.Begun) Assert.True(stage.Raft(1).TransferLeadership(N2, stage[1].Now));
@@ -44,10 +44,10 @@ public sealed class AdministrationTests
             checker.OnRequest(new OrderRequest(1, token, order), [.. told], stage[1].Now);
         }
 
-        Answer(0, OrderStatus.Confirming);
+        Respond(0, OrderStatus.Confirming);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
-        Answer(1, OrderStatus.Busy, new OrderAnswered(order, default));
-        Red("OPR", "while its leader services are running", () => Answer(2, OrderStatus.Begun, new OrderAnswered(order, default)));
+        Respond(1, OrderStatus.Busy, new OrderAnswered(order, default));
+        Red("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(order, default)));
     }
 
     [Fact]

@@ -39,13 +39,13 @@ public sealed class BranchTests
         foreach ((string value, LogPosition source) in ((string, LogPosition)[])[("kept", Kept), ("lost", Lost)])
         {
             _history.InvokeWrite(0, "k", HistoryValue.From(value), Now);
-            Answer(source, null);
+            Respond(source, null);
         }
 
         foreach ((string? value, LogPosition source) in ((string?, LogPosition)[])[(readBefore, Lost), (readAfter, New)])
         {
             _history.InvokeRead(0, "k", Now);
-            Answer(source, value);
+            Respond(source, value);
         }
 
         Assert.Equal(
@@ -81,9 +81,9 @@ public sealed class BranchTests
         Assert.Contains(plans.Select(Simulator.Run), run => !run.IsFailure && run.Contents[Quantity.Abandonments] > 0);
     }
 
-    private void Answer(LogPosition source, string? read)
+    private void Respond(LogPosition source, string? read)
     {
-        _histories.BeforeAnswer(0, source);
+        _histories.BeforeResponse(0, source);
         _history.Ok(0, Now, HistoryValue.From(read));
     }
 }

@@ -53,11 +53,11 @@ public sealed class ElectionConductTests
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
         ReceivedFrame asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
-        void Answer(string? rejection, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
-        Answer("no", after: 99);
-        Answer(null, after: 100);
-        Red("TERM", "disturbs a leader", () => Answer(null, after: 99));
-        Red("WAIT", "without a valid reason", () => Answer("no", after: 100));
+        void Respond(string? rejection, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
+        Respond("no", after: 99);
+        Respond(null, after: 100);
+        Red("TERM", "disturbs a leader", () => Respond(null, after: 99));
+        Red("WAIT", "without a valid reason", () => Respond("no", after: 100));
         Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, told: null, Now + Ms(100)));
     }
 

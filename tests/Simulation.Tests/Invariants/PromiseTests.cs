@@ -67,8 +67,8 @@ public sealed class PromiseTests
     {
         var stage = new Stage();
         RoundChecker checker = stage.World.Rounds;
-        checker.OnAnswered(0, stage.Node(1), askedAt: Ms(20));
-        Red("ROUND", "no round that began later", () => checker.OnAnswered(0, stage.Node(1), stage.World.Queue.Now));
+        checker.OnResponded(0, stage.Node(1), askedAt: Ms(20));
+        Red("ROUND", "no round that began later", () => checker.OnResponded(0, stage.Node(1), stage.World.Queue.Now));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ReadIndexTests
             checker.OnRead(token: 1, mayUseLease: false);
             Ask(checker, id: 9);
             checker.BeforeFrame(_stage.From(1, new ReadIndexResponse(9, index)));
-            checker.OnAnswered(token: 1, isServed: true);
+            checker.OnResponded(token: 1, isServed: true);
         }
 
         Serve(node: 2, index: 5);
@@ -39,10 +39,10 @@ public sealed class ReadIndexTests
         Ask(checker, id: 9);
         checker.OnRead(token: 3, mayUseLease: false);
         checker.BeforeFrame(_stage.From(3, new ReadIndexResponse(9, 5)));
-        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 1, isServed: true));
+        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
         checker.BeforeFrame(_stage.From(1, new ReadIndexResponse(9, 5)));
-        checker.OnAnswered(token: 2, isServed: true);
-        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 3, isServed: true));
+        checker.OnResponded(token: 2, isServed: true);
+        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 3, isServed: true));
     }
 
     [Fact]
@@ -54,9 +54,9 @@ public sealed class ReadIndexTests
         checker.OnRead(token: 2, mayUseLease: false);
         checker.OnRead(token: 3, mayUseLease: true);
         checker.BeforeFrame(_stage.From(2, new HeartbeatResponse(1, 7, _stage[2].Identity)));
-        checker.OnAnswered(token: 1, isServed: true);
-        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 2, isServed: true));
-        checker.OnAnswered(token: 3, isServed: true);
+        checker.OnResponded(token: 1, isServed: true);
+        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 2, isServed: true));
+        checker.OnResponded(token: 3, isServed: true);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class ReadIndexTests
         Red("RIDX", Unconfirmed, () => Give(id: 8, term: 2));
         Give(id: 9, term: 1);
         Red("RIDX", Unconfirmed, () => checker.OnSent(N3, Frame(new ReadIndexResponse(8, 5))));
-        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 1, isServed: true));
+        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class ReadIndexTests
         {
             var checker = new ReadIndexChecker(_stage.Node(1), () => new LogPosition(term, 6), _ => true);
             checker.OnRead(token: 1, mayUseLease: true);
-            checker.OnAnswered(token: 1, isServed: true);
+            checker.OnResponded(token: 1, isServed: true);
         }
 
         Red("RIDX", "from its state: index 5", () => Serve(term: 1));

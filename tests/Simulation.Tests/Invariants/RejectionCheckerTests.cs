@@ -23,7 +23,7 @@ public sealed class RejectionCheckerTests
     {
         Attempt(1);
         _checker.OnAppended(Command);
-        _checker.OnAnswered(1, status);
+        _checker.OnResponded(1, status);
         Attempt(2);
         Red("CMD", $"was rejected: {status}", () => _checker.OnCommitted(Command.Position, hasEffect));
     }
@@ -34,7 +34,7 @@ public sealed class RejectionCheckerTests
         Attempt(1);
         _checker.OnAppended(Command);
         _checker.OnCommitted(Command.Position, hasEffect: true);
-        Red("CMD", "is applied as entry 1:5", () => _checker.OnAnswered(1, CommandStatus.NoLeader));
+        Red("CMD", "is applied as entry 1:5", () => _checker.OnResponded(1, CommandStatus.NoLeader));
     }
 
     [Theory]
@@ -44,11 +44,11 @@ public sealed class RejectionCheckerTests
     public void One_earlier_attempt_is_enough_to_explain_an_entry(CommandStatus first, CommandStatus second, bool hasEffect)
     {
         Attempt(1);
-        _checker.OnAnswered(1, first);
+        _checker.OnResponded(1, first);
         Attempt(2);
         _checker.OnAppended(Command);
         _checker.OnCommitted(Command.Position, hasEffect);
-        Assert.Null(Record.Exception(() => _checker.OnAnswered(2, second)));
+        Assert.Null(Record.Exception(() => _checker.OnResponded(2, second)));
     }
 
     private void Attempt(long request) => _checker.OnAttempt(request, client: 0, Command.Payload.Span);

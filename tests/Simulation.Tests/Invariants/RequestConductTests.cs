@@ -19,10 +19,10 @@ public sealed class RequestConductTests
         TimeSpan now = _stage[1].Now;
         var checker = new RequestChecker(_stage.Node(1), _stage.Plan.Node, _stage[1], _stage.ReadIndexes(1));
         checker.OnAsked(token: 1, isRead: true, now);
-        Red("WAIT", "fails a read", () => checker.OnAnswered(token: 1, isFailed: true, now));
+        Red("WAIT", "fails a read", () => checker.OnResponded(token: 1, isFailed: true, now));
         checker.OnAsked(token: 2, isRead: false, now);
         checker.OnDisruption();
-        checker.OnAnswered(token: 2, isFailed: true, now);
+        checker.OnResponded(token: 2, isFailed: true, now);
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class RequestConductTests
         checker.OnRead(1, ReadConsistency.Linearizable);
         Wait(TimeSpan.Zero, timeout * 2);
         Red("WAIT", "whose deadline has long passed", () => Wait(timeout * 2, timeout * 50));
-        checker.OnAnswered(1);
+        checker.OnResponded(1);
         checker.OnPass(timeout * 50);
     }
 

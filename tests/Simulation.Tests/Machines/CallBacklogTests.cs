@@ -27,7 +27,7 @@ public sealed class CallBacklogTests
     private static readonly MachineDefinition Machine = new(() => new Billing(), _ => [], () => _ => { })
     {
         IsService = true,
-        Answerers = new[] { nameof(Charge), nameof(Notify) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (_, _) => true)),
+        Responders = new[] { nameof(Charge), nameof(Notify) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (_, _) => true)),
     };
 
     /// <summary>Selects different seeds, and with them different concurrency limits and attempt durations.</summary>

@@ -97,9 +97,9 @@ public sealed class ServiceCheckerTests
         Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), Context.Term, unknown, question, outside));
         Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
         Asked().OnResult(Patience, Context.Term, unknown, question, outside);
-        CallChecker answered = Asked();
-        answered.OnResult(Ms(1), Context.Term, ResultFor(id), question, outside);
-        Red("the call c", "has had one", () => answered.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));
+        CallChecker responded = Asked();
+        responded.OnResult(Ms(1), Context.Term, ResultFor(id), question, outside);
+        Red("the call c", "has had one", () => responded.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));
     }
 
     [Fact]
@@ -142,8 +142,8 @@ public sealed class ServiceCheckerTests
         byte[] command = books.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
         var step = new MachineStep(StepKind.Service, Context, NamePrefix.After(command.AsSpan(1)).ToArray());
         books.OnApplying(step);
-        Assert.Equal(1, books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'0']).Index);
-        Red("OWN", "no log entry with its command produced that reply", () => books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'1']));
+        Assert.Equal(1, books.OnCallResponded(client: 0, command, [0x20, 0, (byte)'0']).Index);
+        Red("OWN", "no log entry with its command produced that reply", () => books.OnCallResponded(client: 0, command, [0x20, 0, (byte)'1']));
         Red("XO", "a second time", () => books.OnApplying(step with { Context = Context with { Index = 2 } }));
     }
 

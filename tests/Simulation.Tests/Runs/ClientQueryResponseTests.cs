@@ -39,10 +39,10 @@ public sealed class ClientQueryResponseTests
     {
         var repeated = new SequenceNumberReuse(World, _stage.Plan, 0);
         var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
-        var answer = new Answer { Status = CommandStatus.Applied, Reply = Reply };
-        repeated.OnAnswer(again, answer);
-        Red("ANS", "cannot be read for a reused sequence number", () => repeated.OnAnswer(again, answer with { Reply = [] }));
-        Red("XO", "got a different response than before", () => repeated.OnAnswer(again with { FirstReply = [] }, answer));
+        var response = new NodeResponse { Status = CommandStatus.Applied, Reply = Reply };
+        repeated.OnResponse(again, response);
+        Red("ANS", "cannot be read for a reused sequence number", () => repeated.OnResponse(again, response with { Reply = [] }));
+        Red("XO", "got a different response than before", () => repeated.OnResponse(again with { FirstReply = [] }, response));
     }
 
     [Fact]
@@ -105,25 +105,25 @@ public sealed class ClientQueryResponseTests
     [Fact]
     public void A_router_leaves_a_node_that_finds_no_leader()
     {
-        void AnswerAndWait(SimulatedWire wire)
+        void RespondAndWait(SimulatedWire wire)
         {
-            Way.OnAnswer(new Request(0, RequestKind.Read) { Attempt = 77 }, wire, new Answer { ReadStatus = ReadStatus.NoLeader });
+            Way.OnResponse(new Request(0, RequestKind.Read) { Attempt = 77 }, wire, new NodeResponse { ReadStatus = ReadStatus.NoLeader });
             World.RunUntil(World.Queue.Now + NativeClientPlan.RouterOf(_stage.Plan).LeaderlessMax + Ms(50));
             Way.OnWake();
         }
 
         // The router does not know the second connection, so it never closes it.
-        AnswerAndWait(Way.Wire!);
+        RespondAndWait(Way.Wire!);
         SimulatedWire unknown = new Stage().World.Wires.Dial(Way, 0, 77, 0);
-        Red("ANS", "stays with a node that has found no leader", () => AnswerAndWait(unknown));
+        Red("ANS", "stays with a node that has found no leader", () => RespondAndWait(unknown));
     }
 
     [Fact]
     public void A_node_responds_to_a_request_only_once()
     {
         long number = World.Register(new Request(0, RequestKind.Read));
-        World.Answer(_stage[1], number, new Answer());
-        Red("ANS", "got two responses", () => World.Answer(_stage[1], number, new Answer()));
+        World.Respond(_stage[1], number, new NodeResponse());
+        Red("ANS", "got two responses", () => World.Respond(_stage[1], number, new NodeResponse()));
     }
 
     private ClientOperation Begin(ClientFunction function, long number = 2)

@@ -74,7 +74,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
     public void Dispose()
     {
         foreach ((RawNode node, _) in _running.Values) node.Dispose();
-        RecordAnswers();
+        RecordResponses();
     }
 
     private uint AnyNode() => All[_random.Next(All.Length)];
@@ -107,7 +107,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
             }
         }
 
-        RecordAnswers();
+        RecordResponses();
     }
 
     private void Crash(uint id)
@@ -117,7 +117,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
         Start(id);
     }
 
-    private void RecordAnswers()
+    private void RecordResponses()
     {
         foreach ((RawRequest request, Counter counter, bool isRead, TimeSpan began) in _pending)
         {

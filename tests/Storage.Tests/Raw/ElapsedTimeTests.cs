@@ -49,7 +49,7 @@ public sealed class ElapsedTimeTests
         cluster.Start(1, 2, 3);
         cluster.Elect(1);
         cluster.Kill(2);
-        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed, answered = cluster.Now;
+        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed, responded = cluster.Now;
         cluster.Run(Idle - TimeSpan.FromSeconds(0.7));
         cluster.Start(2);
         cluster.Run(TimeSpan.FromSeconds(0.5));
@@ -58,7 +58,7 @@ public sealed class ElapsedTimeTests
         cluster.Kill(1, 3);
         cluster.Start(3);
         cluster.Elect(2);
-        TimeSpan between = cluster.Now - answered;
+        TimeSpan between = cluster.Now - responded;
         Assert.InRange(cluster.Ask().Elapsed - before, between - ClockedCluster.Heartbeat, cluster.Now - asked);
     }
 }

@@ -52,24 +52,24 @@ internal sealed class NativeConnection : IAsyncDisposable
     private readonly ConnectionOptions _options;
     private readonly RequestSender _sender;
     private readonly TaskCompletionSource _ended = new();
-    private int _requestsSinceAnswer;
+    private int _requestsSinceResponse;
     private volatile bool _hasManyCallers;
 
-    private NativeConnection(DirectStream wire, Stream stream, ServerHello answer, INativeReceiver receiver, ConnectionOptions options)
+    private NativeConnection(DirectStream wire, Stream stream, ServerHello serverHello, INativeReceiver receiver, ConnectionOptions options)
     {
         _stream = stream;
         _receiver = receiver;
-        _store = answer.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
-        HasServices = AnswersProgressRequests = answer.Version >= Handshake.CurrentWatchesVersion;
+        _store = serverHello.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
+        HasServices = SupportsProgressRequests = serverHello.Version >= Handshake.CurrentWatchesVersion;
         _options = options;
-        Node = answer.Node;
-        Directory = answer.Directory.Directory;
-        History = answer.Directory.History;
-        FrameBytesMax = Math.Min(answer.FrameBytesMax, options.ClientFrameBytesMax);
+        Node = serverHello.Node;
+        Directory = serverHello.Directory.Directory;
+        History = serverHello.Directory.History;
+        FrameBytesMax = Math.Min(serverHello.FrameBytesMax, options.ClientFrameBytesMax);
         _sender = new RequestSender(wire, stream, FrameBytesMax);
     }
 
-    public bool AnswersProgressRequests { get; }
+    public bool SupportsProgressRequests { get; }
 
     /// <summary>Whether the node supports requests about services. An older node would close the connection on receiving one.</summary>
     public bool HasServices { get; }
@@ -111,15 +111,15 @@ internal sealed class NativeConnection : IAsyncDisposable
             Target = NodeId.None,
             FrameBytesMax = options.ClientFrameBytesMax,
         };
-        (DirectStream wire, Stream stream, ServerHello answer) = await DirectDialer.ConnectAsync(host, port, hello, options, cancellationToken);
-        if (answer.Status != HandshakeStatus.Ok)
+        (DirectStream wire, Stream stream, ServerHello serverHello) = await DirectDialer.ConnectAsync(host, port, hello, options, cancellationToken);
+        if (serverHello.Status != HandshakeStatus.Ok)
         {
             stream.Dispose();
-            string reason = answer.Status == HandshakeStatus.Full ? "it has reached its limit on connections" : $"{answer.Status}";
-            throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" rejected the client: {reason}");
+            string reason = serverHello.Status == HandshakeStatus.Full ? "it has reached its limit on connections" : $"{serverHello.Status}";
+            throw new IOException($"node {serverHello.Node.Value} of cluster \"{serverHello.ClusterId}\" rejected the client: {reason}");
         }
 
-        var connection = new NativeConnection(wire, stream, answer, receiver, options);
+        var connection = new NativeConnection(wire, stream, serverHello, receiver, options);
         DedicatedThread.Start("dengine-client", connection.Receive);
         return connection;
     }
@@ -212,7 +212,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <summary>
     /// Flushes after a request. The caller counts as the only caller if no other request was sent since the last response, and that response arrived by itself.
     /// </summary>
-    private void Flush() => _sender.Flush(isAlone: Interlocked.Increment(ref _requestsSinceAnswer) == 1 && !_hasManyCallers);
+    private void Flush() => _sender.Flush(isAlone: Interlocked.Increment(ref _requestsSinceResponse) == 1 && !_hasManyCallers);
 
     private void Receive()
     {
@@ -246,7 +246,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     private string? Handle(FrameReader reader)
     {
         FrameError error = reader.Scan(out int verified);
-        _hasManyCallers = Interlocked.Exchange(ref _requestsSinceAnswer, 0) > 1 || (verified > 0 && FrameWalk.LengthAt(reader.Buffer, 0) < verified);
+        _hasManyCallers = Interlocked.Exchange(ref _requestsSinceResponse, 0) > 1 || (verified > 0 && FrameWalk.LengthAt(reader.Buffer, 0) < verified);
         for (int at = 0; at < verified;)
         {
             int whole = FrameWalk.LengthAt(reader.Buffer, at);

@@ -90,9 +90,9 @@ internal static class TcpSockets
     {
         // A peer performs the handshake on one address at a time, because a node closes a peer's connection when a later one sends its handshake.
         using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
-        (Socket socket, (Stream stream, ServerHello answer)) =
+        (Socket socket, (Stream stream, ServerHello serverHello)) =
             await TcpDialer.DialStreamAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
-        return new EstablishedConnection(socket, answer) { Stream = stream };
+        return new EstablishedConnection(socket, serverHello) { Stream = stream };
 
         async Task<(Stream, ServerHello)> GreetInTurnAsync(Stream opened, CancellationToken lost)
         {
@@ -127,17 +127,17 @@ internal static class TcpSockets
             if (count == 0) throw new IOException("closed by the other side without a response");
             if (buffer[0] == TlsRejection.FirstByte)
                 throw await TlsRejection.ReadAsync(stream, buffer.AsMemory(0, plain is null ? count : 0), cancellationToken).ConfigureAwait(false);
-            HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? answer, out int length);
+            HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? serverHello, out int length);
             if (status is not (HelloStatus.Ok or HelloStatus.NeedMore)) throw new IOException("the server at this address is not a DEngine node");
-            int end = answer is null ? received + count : length;
+            int end = serverHello is null ? received + count : length;
             received += plain is null ? count : await plain.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
-            if (answer is not null && received == end) return answer;
+            if (serverHello is not null && received == end) return serverHello;
         }
     }
 }
 
 /// <summary>An outgoing connection, and the node's response to its handshake.</summary>
-internal sealed record EstablishedConnection(Socket Socket, ServerHello Answer)
+internal sealed record EstablishedConnection(Socket Socket, ServerHello ServerHello)
 {
     /// <summary>The stream that carries the frames, with or without TLS. It owns the socket.</summary>
     public required Stream Stream { get; init; }

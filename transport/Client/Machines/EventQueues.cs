@@ -30,7 +30,7 @@ internal sealed class EventQueues
 
         try
         {
-            return (await place.Value.Answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false)).PageOrThrow()!;
+            return (await place.Value.Response.Task.WaitAsync(cancellationToken).ConfigureAwait(false)).PageOrThrow()!;
         }
         finally
         {
@@ -43,11 +43,11 @@ internal sealed class EventQueues
         while (NextReaders(channel.Name, queue) is [var first, ..] places)
         {
             EventPosition asked = first.Value.After;
-            EventResponse answer = await EventResponse.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
-            foreach (LinkedListNode<Reader> place in places.Where(place => answer.Error is not null || answer.Page?.Serves(asked, place.Value.After) == true))
+            EventResponse response = await EventResponse.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
+            foreach (LinkedListNode<Reader> place in places.Where(place => response.Error is not null || response.Page?.Serves(asked, place.Value.After) == true))
             {
                 lock (_gate) place.List?.Remove(place);
-                place.Value.Answer.SetResult(answer);
+                place.Value.Response.SetResult(response);
             }
         }
     }
@@ -70,6 +70,6 @@ internal sealed class EventQueues
 
     private sealed record Reader(EventPosition After)
     {
-        public TaskCompletionSource<EventResponse> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<EventResponse> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

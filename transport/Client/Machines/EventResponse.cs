@@ -26,8 +26,8 @@ internal readonly record struct EventResponse(EventPage? Page, ExceptionDispatch
         try
         {
             var read = new ServiceRead.Events(channel.Name, after, wait);
-            ServiceResponse answer = await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false);
-            return new EventResponse(((ServiceResponse.Events)answer).Page, Error: null);
+            ServiceResponse response = await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false);
+            return new EventResponse(((ServiceResponse.Events)response).Page, Error: null);
         }
         catch (DEngineException passing) when (TransientErrors.IsTransientForRead(passing) && passing is not NotReadyException)
         {

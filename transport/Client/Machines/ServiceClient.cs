@@ -42,8 +42,8 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        ServiceResponse answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
-        return ReplyJsonReader.Read(((ServiceResponse.Result)answer).Json.Span, ContractOf<TResult>())!;
+        ServiceResponse response = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
+        return ReplyJsonReader.Read(((ServiceResponse.Result)response).Json.Span, ContractOf<TResult>())!;
     }
 
     public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>

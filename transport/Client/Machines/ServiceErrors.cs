@@ -23,7 +23,7 @@ internal static class ServiceErrors
     }
 
     /// <summary>Extracts the JSON reply from the response to a command that is in the log, or throws the error that the response reports.</summary>
-    public static ReadOnlyMemory<byte> ReplyIn(ReadOnlyMemory<byte> answer, string message) => ServiceReply.TryRead(answer) switch
+    public static ReadOnlyMemory<byte> ReplyIn(ReadOnlyMemory<byte> response, string message) => ServiceReply.TryRead(response) switch
     {
         { Status: ServiceStatus.Ok } reply => reply.Body,
         { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),

@@ -29,7 +29,7 @@ internal sealed class SharedEventReads
         cancellationToken.ThrowIfCancellationRequested();
         if (isCaughtUp && WaitOf(channel, after) is var wait && wait.After.Number <= after.Number)
         {
-            EventPage? page = (await wait.Answer.WaitAsync(cancellationToken).ConfigureAwait(false)).PageOrThrow();
+            EventPage? page = (await wait.Response.WaitAsync(cancellationToken).ConfigureAwait(false)).PageOrThrow();
             if (page?.Serves(wait.After, after) == true) return page;
         }
 
@@ -51,10 +51,10 @@ internal sealed class SharedEventReads
     /// </summary>
     private async Task<EventResponse> WaitAsync(IServiceChannel channel, EventPosition after)
     {
-        EventResponse answer = await EventResponse.AskAsync(channel, after, channel.EventWait, CancellationToken.None).ConfigureAwait(false);
+        EventResponse response = await EventResponse.AskAsync(channel, after, channel.EventWait, CancellationToken.None).ConfigureAwait(false);
         lock (_gate) _waits.Remove(channel.Name);
-        return answer;
+        return response;
     }
 
-    private sealed record Wait(EventPosition After, Task<EventResponse> Answer);
+    private sealed record Wait(EventPosition After, Task<EventResponse> Response);
 }

@@ -21,7 +21,7 @@ internal interface IStoreChannel
     /// <summary>
     /// Reports that an urgent request has had no response for the given time. A channel that has a choice of nodes may switch to another one.
     /// </summary>
-    void LeaveSilentNode(TimeSpan unanswered)
+    void LeaveSilentNode(TimeSpan silence)
     {
     }
 

@@ -50,10 +50,10 @@ internal sealed partial class StoreCalls
         while (true)
         {
             var query = new StoreQuery.Lease(id, withKeys ? keys.LastOrDefault() : default(ReadOnlyMemory<byte>?));
-            StoreResponse answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
-            if (answer.Leases is not [var lease]) return null;
+            StoreResponse response = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
+            if (response.Leases is not [var lease]) return null;
             keys.AddRange(lease.Keys);
-            if (!answer.More) return lease with { Keys = keys };
+            if (!response.More) return lease with { Keys = keys };
         }
     }
 
@@ -61,10 +61,10 @@ internal sealed partial class StoreCalls
     {
         for (long fromId = long.MinValue; ;)
         {
-            StoreResponse answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken);
-            foreach (LeaseInfo lease in answer.Leases) yield return lease;
-            if (!answer.More) yield break;
-            fromId = answer.Leases[^1].Id + 1;
+            StoreResponse response = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken);
+            foreach (LeaseInfo lease in response.Leases) yield return lease;
+            if (!response.More) yield break;
+            fromId = response.Leases[^1].Id + 1;
         }
     }
 

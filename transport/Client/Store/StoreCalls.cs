@@ -70,8 +70,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public async Call<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken)
     {
         var query = new StoreQuery.RevisionAt(Math.Max(0, time.ToUnixTimeMilliseconds()));
-        StoreResponse answer = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
-        return answer.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
+        StoreResponse response = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
+        return response.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
             : found.Verdict == TimeResultKind.Exact ? found.Revision
             : throw TimeUnavailableException.Of(time, found);
     }
@@ -105,9 +105,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 
     private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, IResponseMemory? memory, CancellationToken cancellationToken)
     {
-        StoreResponse answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { Memory = memory }, consistency, cancellationToken);
-        var outcome = new TxnOutcome(transaction, answer.Reply!);
-        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], memory, cancellationToken));
+        StoreResponse response = await QueryAsync(new StoreQuery.Evaluate(transaction) { Memory = memory }, consistency, cancellationToken);
+        var outcome = new TxnOutcome(transaction, response.Reply!);
+        return outcome.ToResult(await ReadPagesAsync(outcome, [.. response.Pages], memory, cancellationToken));
     }
 
     /// <summary>
@@ -123,9 +123,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
                     $"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Split the reads across several requests.",
                     ErrorCodes.TooLarge);
             var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { Memory = memory };
-            StoreResponse answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
-            pages.AddRange(answer.Pages);
-            if (pages.Count < outcome.Reads.Count) bytes += answer.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
+            StoreResponse response = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
+            pages.AddRange(response.Pages);
+            if (pages.Count < outcome.Reads.Count) bytes += response.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
         }
 
         return pages;
@@ -133,8 +133,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 
     private async Call<StoreResponse> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        StoreResponse answer = await channel.QueryAsync(query, consistency, cancellationToken);
-        return answer.Status == StoreStatus.Ok ? answer : throw StoreErrors.Of(answer.Status, answer.Detail);
+        StoreResponse response = await channel.QueryAsync(query, consistency, cancellationToken);
+        return response.Status == StoreStatus.Ok ? response : throw StoreErrors.Of(response.Status, response.Detail);
     }
 
     private async Call<StoreReply> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)

@@ -19,18 +19,18 @@ internal sealed class DeferredCompletions
     /// <summary>Delivers the outcomes that <see cref="Take"/> has returned. Call it without holding the lock.</summary>
     public static void Deliver(IDeferredCompletion? first)
     {
-        while (first is { } answer)
+        while (first is { } response)
         {
-            (first, answer.Next) = (answer.Next, null);
-            answer.Deliver();
+            (first, response.Next) = (response.Next, null);
+            response.Deliver();
         }
     }
 
-    public void Add(IDeferredCompletion answer)
+    public void Add(IDeferredCompletion response)
     {
-        if (_last is null) _first = answer;
-        else _last.Next = answer;
-        _last = answer;
+        if (_last is null) _first = response;
+        else _last.Next = response;
+        _last = response;
     }
 
     public IDeferredCompletion? Take()

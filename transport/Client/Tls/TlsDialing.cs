@@ -25,7 +25,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
         if (!IsNode) Certificates.Refresh();
         CertificateSet set = Certificates.Current;
         string? problem = null;
-        bool isAnswered = false;
+        bool hasResponse = false;
         TlsStream stream = new(wire);
         try
         {
@@ -39,7 +39,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
                 CertificateChainPolicy = set.CreatePolicy(),
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
-                    isAnswered = true;
+                    hasResponse = true;
                     problem = set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity((X509Certificate2)shown!, host);
                     return problem is null;
                 },
@@ -54,7 +54,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             string reason = problem is not null ? $"its certificate {problem}"
                 : error is IOException ? "it closed the connection during the TLS handshake; is TLS enabled on that node (tls.enable_tls)?"
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
-            throw new TlsException(reason, error) { HasNoCertificate = !isAnswered, IsRejection = problem is not null };
+            throw new TlsException(reason, error) { HasNoCertificate = !hasResponse, IsRejection = problem is not null };
         }
     }
 

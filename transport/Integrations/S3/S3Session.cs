@@ -31,9 +31,9 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
             try
             {
                 // The caller's thread may have a synchronization context.
-                T answer = Task.Run(() => call(clients)).GetAwaiter().GetResult();
+                T response = Task.Run(() => call(clients)).GetAwaiter().GetResult();
                 _hasSucceeded = true;
-                return answer;
+                return response;
             }
             catch (Exception error) when (error is not (S3Failure or OutOfMemoryException))
             {

@@ -41,12 +41,12 @@ internal static class Http2Rejection
 
         // GOAWAY comes first, or the client might begin its next request on this connection. A client that is still sending a body is told to stop (RFC 9113,
         // section 8.1).
-        byte[] answer =
+        byte[] response =
         [
             .. Frame(Settings, Acknowledge, 0, []), .. GoAwayAfter(request, NoError, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
             .. (buffer[4] & EndStream) == 0 ? Frame(ResetStream, 0, request, [0, 0, 0, NoError]) : [],
         ];
-        await stream.WriteAsync(answer, deadline).ConfigureAwait(false);
+        await stream.WriteAsync(response, deadline).ConfigureAwait(false);
 
         // Wait for the client to close the connection, because the .NET client discards a response that it has not read when the connection ends.
         while (await stream.ReadAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();

@@ -12,16 +12,16 @@ internal static class PlainHttp
     /// <summary>A request whose headers are longer than this is not treated as a health check.</summary>
     public const int HeadBytesMax = 4096;
 
-    public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
+    public static readonly ReadOnlyMemory<byte> NoApi = CreateResponse("400 Bad Request", ErrorCodes.InvalidRequest,
         "This node is embedded in an application and has no HTTP API. Nothing was done. Enable the API with AddDEngineHttpApi() or WithHttpApi() from the "
         + "DEngine.AspNetCore package, or call the equivalent EmbeddedEngine method, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
-    public static readonly ReadOnlyMemory<byte> NoConnectionSlot = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {PortConnectionSlots.RejectionMessage}");
+    public static readonly ReadOnlyMemory<byte> NoConnectionSlot = CreateResponse("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {PortConnectionSlots.RejectionMessage}");
 
-    public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
+    public static readonly ReadOnlyMemory<byte> LongHead = CreateResponse("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "The request headers are too large: the metrics port accepts at most 4 KiB. Omit cookies and tokens, which this port ignores.");
 
-    public static readonly ReadOnlyMemory<byte> NeedsTls = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
+    public static readonly ReadOnlyMemory<byte> NeedsTls = CreateResponse("400 Bad Request", ErrorCodes.InvalidRequest,
         "This node requires TLS (tls.enable_tls). Nothing was done. Use https://, and pass the CA certificate with --cacert.");
 
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
@@ -51,10 +51,10 @@ internal static class PlainHttp
     /// <summary>
     /// Sends a response, and then reads the request to its end. Closing a socket with unread bytes would reset the connection, and the response would be lost.
     /// </summary>
-    public static async Task RespondAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
+    public static async Task RespondAsync(Socket socket, ReadOnlyMemory<byte> response, Memory<byte> buffer, CancellationToken deadline)
     {
         if (socket.SafeHandle.IsClosed) return;
-        await socket.SendAsync(answer, deadline).ConfigureAwait(false);
+        await socket.SendAsync(response, deadline).ConfigureAwait(false);
         socket.Shutdown(SocketShutdown.Send);
         while (await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false) > 0) await Task.Yield();
     }
@@ -66,15 +66,15 @@ internal static class PlainHttp
         return request.IndexOf("\n\r\n"u8) >= 0 || request.IndexOf("\n\n"u8) >= 0;
     }
 
-    public static byte[] BadCertificate(string reason) => Answer("401 Unauthorized", BadCertificateBody(reason));
+    public static byte[] BadCertificate(string reason) => CreateResponse("401 Unauthorized", BadCertificateBody(reason));
 
     public static byte[] BadCertificateBody(string reason) =>
         Body(ErrorCodes.Unauthenticated,
             JsonEncodedText.Encode($"The node rejected the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
 
-    private static byte[] Answer(string status, string code, string message) => Answer(status, Body(code, message));
+    private static byte[] CreateResponse(string status, string code, string message) => CreateResponse(status, Body(code, message));
 
-    private static byte[] Answer(string status, byte[] body) =>
+    private static byte[] CreateResponse(string status, byte[] body) =>
         [.. Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"), .. body];
 
     private static byte[] Body(string code, string message) => Encoding.UTF8.GetBytes($"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n");

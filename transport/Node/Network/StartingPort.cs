@@ -34,9 +34,9 @@ internal sealed class StartingPort : IAsyncDisposable
     {
         await _started.CancelAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(false);
-        foreach ((Socket socket, Task answering) in _connections)
+        foreach ((Socket socket, Task responding) in _connections)
         {
-            await answering.ConfigureAwait(false);
+            await responding.ConfigureAwait(false);
             if (!socket.SafeHandle.IsClosed) _listeners.Keep(socket);
         }
 
@@ -66,18 +66,18 @@ internal sealed class StartingPort : IAsyncDisposable
         {
             _connections.RemoveAll(connection => connection.Socket.SafeHandle.IsClosed);
             if (_connections.Count >= ConnectionsMax) _connections[0].Socket.Dispose();
-            _connections.Add((socket, AnswerIfHealthCheckAsync(socket, _started.Token)));
+            _connections.Add((socket, RespondIfHealthCheckAsync(socket, _started.Token)));
         }
     }
 
-    private async Task AnswerIfHealthCheckAsync(Socket socket, CancellationToken started)
+    private async Task RespondIfHealthCheckAsync(Socket socket, CancellationToken started)
     {
         byte[] head = new byte[PlainHttp.HeadBytesMax];
         try
         {
             int count = await socket.ReceiveAsync(head, SocketFlags.Peek, started).ConfigureAwait(false);
-            if (AnswerTo(head.AsSpan(0, count)) is not { } answer) return;
-            using (socket) await PlainHttp.RespondAsync(socket, answer, head, started).ConfigureAwait(false);
+            if (ResponseFor(head.AsSpan(0, count)) is not { } response) return;
+            using (socket) await PlainHttp.RespondAsync(socket, response, head, started).ConfigureAwait(false);
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
@@ -86,7 +86,7 @@ internal sealed class StartingPort : IAsyncDisposable
     }
 
     /// <summary>Returns the response to a health check, or null if the request is not one.</summary>
-    private byte[]? AnswerTo(ReadOnlySpan<byte> head)
+    private byte[]? ResponseFor(ReadOnlySpan<byte> head)
     {
         if (Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
             is not [("GET" or "HEAD") and var method, ("/healthz" or "/readyz" or "/primary" or "/replica") and var path, _, ..]) return null;

@@ -53,8 +53,8 @@ public sealed partial class TcpPort
                 }
                 else
                 {
-                    byte[] answer = isNative ? TlsRejection.Write(rejection) : tls.IsHttp2 ? Http2Rejection.GoAway(rejection) : PlainHttp.BadCertificate(rejection);
-                    await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
+                    byte[] serverHello = isNative ? TlsRejection.Write(rejection) : tls.IsHttp2 ? Http2Rejection.GoAway(rejection) : PlainHttp.BadCertificate(rejection);
+                    await RespondAsync(tls, serverHello, buffer, deadline.Token).ConfigureAwait(false);
                 }
             }
             else if (isNative)
@@ -86,10 +86,10 @@ public sealed partial class TcpPort
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is not null && TryStay(tls.Socket)) return http(tls);
         if (http is null) Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
-        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
+        ReadOnlyMemory<byte> serverHello = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi
             : PlainHttp.NoConnectionSlot;
-        await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
+        await RespondAsync(tls, serverHello, buffer, deadline).ConfigureAwait(false);
         return false;
     }
 
@@ -100,16 +100,16 @@ public sealed partial class TcpPort
         _ = Handshake.Parse(buffer.AsSpan(0, count), out ClientHello? hello, out _);
         RejectTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
             $"{Sender(hello)} does not use TLS; enable TLS there, or set tls.allow_clear_text on this node while the cluster migrates to TLS");
-        ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRejection.Write(NeedsTls)
+        ReadOnlyMemory<byte> serverHello = buffer[0] == Handshake.FirstByte ? TlsRejection.Write(NeedsTls)
             : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Rejection.GoAway(NeedsTls)
             : PlainHttp.NeedsTls;
-        await PlainHttp.RespondAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
+        await PlainHttp.RespondAsync(socket, serverHello, buffer, deadline).ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="PlainHttp.RespondAsync"/>
-    private static async Task AnswerAsync(TlsConnection tls, ReadOnlyMemory<byte> answer, byte[] buffer, CancellationToken deadline)
+    private static async Task RespondAsync(TlsConnection tls, ReadOnlyMemory<byte> serverHello, byte[] buffer, CancellationToken deadline)
     {
-        await tls.Stream.WriteAsync(answer, deadline).ConfigureAwait(false);
+        await tls.Stream.WriteAsync(serverHello, deadline).ConfigureAwait(false);
         await TcpSockets.EndSendingAsync(tls.Stream).WaitAsync(deadline).ConfigureAwait(false);
         await PlainHttp.RespondAsync(tls.Socket, ReadOnlyMemory<byte>.Empty, buffer, deadline).ConfigureAwait(false);
     }

@@ -341,31 +341,31 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (tls is not null && hello is { Role: not ConnectionRole.Client } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
         {
             RejectTls(source, TlsFault.NoMember, problem);
-            await AnswerAsync(tls, TlsRejection.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
+            await RespondAsync(tls, TlsRejection.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
             return;
         }
 
         HandshakeIdentity identity = _identity;
         bool readable = status == HelloStatus.Ok && hello is not null;
-        ServerHello answer = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
+        ServerHello serverHello = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
-        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name, answer.Version))
-            answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
-        byte[] answerBytes = new byte[Handshake.HelloBytesMax];
-        int answerLength = Handshake.Write(answerBytes, answer);
-        if (tls is null) await TcpSockets.SendAllAsync(socket, answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
-        else await tls.Stream.WriteAsync(answerBytes.AsMemory(0, answerLength), deadline.Token).ConfigureAwait(false);
-        if (answer.Status == HandshakeStatus.OtherHistory) _services.Clients.Loop.PostGreeting(hello!.Sender, hello.Directory);
-        if (answer.Status != HandshakeStatus.Ok)
+        if (serverHello.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name, serverHello.Version))
+            serverHello = serverHello with { Status = HandshakeStatus.Full, Version = 0 };
+        byte[] responseBytes = new byte[Handshake.HelloBytesMax];
+        int responseLength = Handshake.Write(responseBytes, serverHello);
+        if (tls is null) await TcpSockets.SendAllAsync(socket, responseBytes.AsMemory(0, responseLength), deadline.Token).ConfigureAwait(false);
+        else await tls.Stream.WriteAsync(responseBytes.AsMemory(0, responseLength), deadline.Token).ConfigureAwait(false);
+        if (serverHello.Status == HandshakeStatus.OtherHistory) _services.Clients.Loop.PostGreeting(hello!.Sender, hello.Directory);
+        if (serverHello.Status != HandshakeStatus.Ok)
         {
-            if (answer.Status is not (HandshakeStatus.Stopping or HandshakeStatus.Full)) Reject(source, Describe(answer.Status, hello));
+            if (serverHello.Status is not (HandshakeStatus.Stopping or HandshakeStatus.Full)) Reject(source, Describe(serverHello.Status, hello));
             return;
         }
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
         using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
-        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, answer, buffer.AsMemory(length..received)).ConfigureAwait(false);
+        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, serverHello, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Reject(source, fault);
     }
 
@@ -390,19 +390,19 @@ public sealed partial class TcpPort : IAsyncDisposable
     }
 
     private Task<string?> RunAcceptedAsync(
-        Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ServerHello answer, ReadOnlyMemory<byte> received) =>
+        Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ServerHello serverHello, ReadOnlyMemory<byte> received) =>
         hello.Role != ConnectionRole.Client
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
-                KnowsCauses = answer.Version >= Handshake.CausesVersion,
+                KnowsCauses = serverHello.Version >= Handshake.CausesVersion,
                 KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
                 Room = _room,
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,
-                ReportedHistory = answer.Directory.History,
+                ReportedHistory = serverHello.Directory.History,
                 CertificateName = certificateName,
                 Login = ConnectionAuthentication.Of(socket),
             }.RunAsync(received);

@@ -143,7 +143,7 @@ internal sealed partial class ClusterClient : IDisposable
             if (isHinted && reply is null)
                 rejection = $"only the leader can handle this request, and the leader at {failure}. "
                     + "Use --endpoints to specify an address at which it is reachable";
-            if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
+            if (reply is { } received && IsWorthRepeating(received, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
                 isLeaderKnown |= hint is not null;
@@ -151,14 +151,14 @@ internal sealed partial class ClusterClient : IDisposable
                     start = Stopwatch.GetTimestamp();
 
                 // A node that knows no leader may be partitioned, or not a member at all, so prefer what the other nodes reported.
-                if (hint is null && !((isLeaderKnown || rejection.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
+                if (hint is null && !((isLeaderKnown || rejection.Length > 0) && ReadError(received).Error == ErrorCodes.NoLeader))
                     rejection = failure;
 
                 // The node delays its rejection of a request that exceeds a rate limit. If the next attempt timed out during that delay, this rejection would
                 // turn into an unknown outcome.
-                TimeSpan answeredAt = Stopwatch.GetElapsedTime(start);
-                if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RejectionPauseMsMin
-                    && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RejectionPauseMsMax)
+                TimeSpan respondedAt = Stopwatch.GetElapsedTime(start);
+                if (received.Status == HttpStatusCode.TooManyRequests && (respondedAt - now).TotalMilliseconds >= RequestRates.RejectionPauseMsMin
+                    && (_timeout - respondedAt - (Pause * 2)).TotalMilliseconds < RequestRates.RejectionPauseMsMax)
                 {
                     throw await FailureAsync(survey, $"the request timed out after {_timeout.TotalSeconds:0.###} s: {failure}").ConfigureAwait(false);
                 }

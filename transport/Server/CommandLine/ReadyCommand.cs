@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine;
 /// <summary>A health check for containers that have no curl. It queries the metrics port, so it needs neither a certificate nor credentials.</summary>
 internal sealed class ReadyCommand(Terminal terminal)
 {
-    private const int AnswerBytesMax = 64 << 10;
+    private const int ResponseBytesMax = 64 << 10;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -29,11 +29,11 @@ internal sealed class ReadyCommand(Terminal terminal)
         if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? mistake)) return terminal.Fail(ExitCode.UsageError, mistake);
         if (addresses is not [var address] || text.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
             return terminal.Fail(ExitCode.UsageError, "`dengine ready` checks a single node and does not support TLS; to check a cluster, use `dengine cluster`");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Patience, MaxResponseContentBufferSize = ResponseBytesMax };
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{address}/readyz"), cancellationToken).ConfigureAwait(false);
-            ClusterReply reply = new(answer.StatusCode, await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{address}/readyz"), cancellationToken).ConfigureAwait(false);
+            ClusterReply reply = new(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
             if (reply.Status != HttpStatusCode.OK) return terminal.Fail(ExitCode.No, $"{address} is not ready: {ClusterClient.ReadError(reply).Message}");
             terminal.Out.WriteLine("ready");
             return ExitCode.Done;

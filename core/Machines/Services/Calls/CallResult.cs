@@ -6,9 +6,9 @@ namespace DEngine;
 /// <typeparam name="TAnswer">The type of the response that the call handler returns.</typeparam>
 public sealed class CallResult<TAnswer>
 {
-    private readonly TAnswer _answer;
+    private readonly TAnswer _response;
 
-    internal CallResult(string key, CallOutcome outcome, TAnswer answer, string? error) => (Key, Outcome, _answer, Error) = (key, outcome, answer, error);
+    internal CallResult(string key, CallOutcome outcome, TAnswer response, string? error) => (Key, Outcome, _response, Error) = (key, outcome, response, error);
 
     /// <summary>Gets the idempotency key that the service specified when it made the external call.</summary>
     public string Key { get; }
@@ -20,7 +20,7 @@ public sealed class CallResult<TAnswer>
     /// <exception cref="InvalidOperationException">
     /// The call has no response, because <see cref="Outcome"/> is not <see cref="CallOutcome.Answered"/>.
     /// </exception>
-    public TAnswer Answer => Outcome == CallOutcome.Answered ? _answer
+    public TAnswer Answer => Outcome == CallOutcome.Answered ? _response
         : throw new InvalidOperationException($"The call has no answer, because its outcome is {Outcome}. Look at {nameof(Outcome)} first.");
 
     /// <summary>
@@ -29,5 +29,5 @@ public sealed class CallResult<TAnswer>
     public string? Error { get; }
 
     /// <inheritdoc/>
-    public override string ToString() => Outcome == CallOutcome.Unknown ? $"{Key}: {Outcome}" : $"{Key}: {Outcome} {Error ?? (object?)_answer}";
+    public override string ToString() => Outcome == CallOutcome.Unknown ? $"{Key}: {Outcome}" : $"{Key}: {Outcome} {Error ?? (object?)_response}";
 }

@@ -8,7 +8,7 @@ namespace DEngine.Core.StateMachine.Services;
 internal delegate CommandOutcome ResultRunner(KeptCommand ended, in ApplyContext context);
 
 /// <summary>One type of call that a service can make.</summary>
-internal sealed class CallType(string name, MessageFormat request, MessageFormat answer, ResultRunner run) : MessageType(name, MessageRole.Call, request, answer)
+internal sealed class CallType(string name, MessageFormat request, MessageFormat responseFormat, ResultRunner run) : MessageType(name, MessageRole.Call, request, responseFormat)
 {
     private const int ErrorLengthMax = 1000;
 
@@ -31,13 +31,13 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// <summary>
     /// Returns the name that identifies a call's response among the message names. It cannot collide with one, because no message name contains a colon.
     /// </summary>
-    public static string AnswerNameOf(string message) => $"{message}:answer";
+    public static string ResponseNameOf(string message) => $"{message}:answer";
 
     public static ServiceCommand.EndCall Failed(PendingCall call, string error) =>
         call.EndAs(CallOutcome.Failed, Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, ErrorLengthMax)]));
 
     /// <exception cref="NotSupportedException">The response is too long, or would not deserialize to the same value on every node.</exception>
-    public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
+    public ServiceCommand.EndCall EndWithResponse(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
 
     /// <inheritdoc cref="ExpiringCalls.In"/>
     public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) => GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);

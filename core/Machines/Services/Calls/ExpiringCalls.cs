@@ -10,7 +10,7 @@ namespace DEngine.Core.StateMachine.Services;
 internal sealed class ExpiringCalls
 {
     /// <summary>The calls whose outcome this node holds. The set is immutable because another thread reads it.</summary>
-    private ImmutableHashSet<CallId> _answered = [];
+    private ImmutableHashSet<CallId> _responded = [];
 
     /// <summary>
     /// Where the scans of the inherited calls and of this term's calls resume. Every call that a scan has passed has an outcome or has ended. Without these
@@ -20,9 +20,9 @@ internal sealed class ExpiringCalls
 
     private (long TermStartIndex, int Restores)? _cursorsValidFor;
 
-    public void OnOutcome(CallId id) => _answered = _answered.Add(id);
+    public void OnOutcome(CallId id) => _responded = _responded.Add(id);
 
-    public void OnEnded(CallId id) => _answered = _answered.Remove(id);
+    public void OnEnded(CallId id) => _responded = _responded.Remove(id);
 
     /// <summary>Returns the calls of earlier terms and the calls of this term. Each sequence is in the order in which its calls expire.</summary>
     public IEnumerable<PendingCall>[] In(ServiceCore service, string message)
@@ -31,16 +31,16 @@ internal sealed class ExpiringCalls
         if (_cursorsValidFor != (termStart, restores)) (_cursorsValidFor, _cursors) = ((termStart, restores), (CallId.First, new CallId("", termStart, 0)));
         return
         [
-            Unanswered(pending, message, ref _cursors.Inherited).TakeWhile(call => call.Id.Index < termStart),
-            Unanswered(pending, message, ref _cursors.Own),
+            AwaitingResponse(pending, message, ref _cursors.Inherited).TakeWhile(call => call.Id.Index < termStart),
+            AwaitingResponse(pending, message, ref _cursors.Own),
         ];
     }
 
-    private IEnumerable<PendingCall> Unanswered(PendingCalls pending, string message, ref CallId cursor)
+    private IEnumerable<PendingCall> AwaitingResponse(PendingCalls pending, string message, ref CallId cursor)
     {
-        ImmutableHashSet<CallId> answered = _answered;
-        if (answered.IsEmpty) return pending.After(message, cursor);
-        foreach (PendingCall call in pending.After(message, cursor).TakeWhile(call => answered.Contains(call.Id))) cursor = call.Id;
-        return pending.After(message, cursor).Where(call => !answered.Contains(call.Id));
+        ImmutableHashSet<CallId> responded = _responded;
+        if (responded.IsEmpty) return pending.After(message, cursor);
+        foreach (PendingCall call in pending.After(message, cursor).TakeWhile(call => responded.Contains(call.Id))) cursor = call.Id;
+        return pending.After(message, cursor).Where(call => !responded.Contains(call.Id));
     }
 }

@@ -156,7 +156,7 @@ public sealed class ServiceTest<TState>
         var type = (CallType)Added(call.Message);
         Type wanted = type.ReplyFormat!.Type;
         bool fits = answer is null ? !wanted.IsValueType || Nullable.GetUnderlyingType(wanted) is not null : wanted.IsInstanceOfType(answer);
-        _ = Log.Apply(fits ? type.Answered(call, answer)
+        _ = Log.Apply(fits ? type.EndWithResponse(call, answer)
             : throw new ArgumentException($"The response to a {call.Message} call must be of type {wanted.Name}.", nameof(answer)));
     }
 

@@ -67,25 +67,25 @@ internal static class StoreCodec
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }
 
-    public static void Write(FieldWriter fields, StoreResponse answer)
+    public static void Write(FieldWriter fields, StoreResponse response)
     {
-        fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision)
-            .Flags(answer.More || answer.Access is { OmitsServices: true }, answer.Reply is not null, answer.Access is not null, answer.Time is not null);
-        answer.Reply?.Write(fields);
-        answer.Access?.Write(fields);
-        if (answer.Time is { } time) fields.Byte((byte)time.Verdict).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
-        fields.Number(answer.Pages.Count);
-        foreach (RangeResult page in answer.Pages) Write(fields, page);
-        fields.Number(answer.Leases.Count);
-        foreach (LeaseInfo lease in answer.Leases) Write(fields, lease);
+        fields.Byte((byte)response.Status).Number(response.AppliedIndex).Number(response.StoreRevision).Number(response.CompactRevision)
+            .Flags(response.More || response.Access is { OmitsServices: true }, response.Reply is not null, response.Access is not null, response.Time is not null);
+        response.Reply?.Write(fields);
+        response.Access?.Write(fields);
+        if (response.Time is { } time) fields.Byte((byte)time.Verdict).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
+        fields.Number(response.Pages.Count);
+        foreach (RangeResult page in response.Pages) Write(fields, page);
+        fields.Number(response.Leases.Count);
+        foreach (LeaseInfo lease in response.Leases) Write(fields, lease);
     }
 
     public static StoreResponse? TryReadResponse(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        var answer = new StoreResponse((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
+        var response = new StoreResponse((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
         FieldFlags flags = fields.Flags(4);
-        answer = answer with
+        response = response with
         {
             More = flags[0],
             Reply = flags[1] ? StoreReply.Read(fields) : null,
@@ -94,7 +94,7 @@ internal static class StoreCodec
             Pages = fields.List(StoreLimits.PartsCeiling, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),
         };
-        return fields.IsComplete ? answer : null;
+        return fields.IsComplete ? response : null;
     }
 
     public static ReadOnlyMemory<byte> Encode(WatchRequest request)

@@ -26,7 +26,7 @@ public sealed class PeerGateTests
     {
         Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 1)));
         Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 4)));
-        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 3), answering: 3));
+        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 3), responding: 3));
         Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 2)));
         Assert.Equal(SenderVerdict.Admitted, Judge(Wiped));
     }
@@ -40,10 +40,10 @@ public sealed class PeerGateTests
     [InlineData(false, 0, 0, true, true)]
     [InlineData(false, 0, 2, false, false)]
     public void A_new_incarnation_is_accepted_if_it_responds_at_the_address_or_nothing_does_and_the_previous_one_is_silent(
-        bool wasHeard, int silentMs, uint answering, bool hasLeader, bool isBelieved)
+        bool wasHeard, int silentMs, uint responding, bool hasLeader, bool isBelieved)
     {
         if (wasHeard) Judge(StampOf(2), at: 5000);
-        SenderVerdict verdict = Judge(StampOf(2, life: 3), 5000 + silentMs, answering, hasLeader);
+        SenderVerdict verdict = Judge(StampOf(2, life: 3), 5000 + silentMs, responding, hasLeader);
         Assert.Equal(isBelieved ? SenderVerdict.Admitted : SenderVerdict.LifeBeforeGoesOn, verdict);
         Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
     }
@@ -51,10 +51,10 @@ public sealed class PeerGateTests
     [Fact]
     public void A_logged_or_accepted_incarnation_stays_accepted_whatever_responds_at_the_address()
     {
-        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2), answering: 9));
-        Judge(StampOf(2, life: 3), answering: 3);
-        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 3), answering: 9));
-        Assert.Equal(SenderVerdict.LifeBeforeGoesOn, Judge(StampOf(2, life: 3) with { Directory = OtherDirectory }, answering: 9));
+        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2), responding: 9));
+        Judge(StampOf(2, life: 3), responding: 3);
+        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 3), responding: 9));
+        Assert.Equal(SenderVerdict.LifeBeforeGoesOn, Judge(StampOf(2, life: 3) with { Directory = OtherDirectory }, responding: 9));
     }
 
     [Theory]
@@ -62,9 +62,9 @@ public sealed class PeerGateTests
     [InlineData("2?", true, false)]
     [InlineData("2x", false, false)]
     [InlineData("2x", true, true)]
-    public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isAnswer, bool isRejected)
+    public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isResponse, bool isRejected)
     {
-        SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isAnswer, default, false, default);
+        SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isResponse, default, false, default);
         Assert.Equal(isRejected ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
         Assert.Equal(StampOf(2), _gate.StampOf(N2));
     }
@@ -140,8 +140,8 @@ public sealed class PeerGateTests
         Assert.False(_gate.IsSilent(N2, Ms(9000)));
     }
 
-    private SenderVerdict Judge(DirectoryStamp sender, int at = 0, uint answering = 0, bool hasLeader = false) =>
-        _gate.Judge(N2, sender, StampOf(1), Parse("2").Members[0], isAnswer: false, Life(answering), hasLeader, Ms(at));
+    private SenderVerdict Judge(DirectoryStamp sender, int at = 0, uint responding = 0, bool hasLeader = false) =>
+        _gate.Judge(N2, sender, StampOf(1), Parse("2").Members[0], isResponse: false, Life(responding), hasLeader, Ms(at));
 
     private bool IsRejectedForLong(DirectoryStamp sender, int at) => _gate.RecordRejection(N2, sender, Ms(at), Ms(2000));
 }

@@ -16,7 +16,7 @@ public sealed class FillAnswerTests
     [InlineData(2, 7)]
     [InlineData(3, 10)]
     public void A_peer_that_knows_nothing_before_an_entry_does_not_respond(long term, long index) =>
-        Assert.False(LogFill.TryAnswer(new FillRequest(new LogPosition(term, index), 1), new RaftLog(), Pieces, 1000, [], out _));
+        Assert.False(LogFill.TryCreateResponse(new FillRequest(new LogPosition(term, index), 1), new RaftLog(), Pieces, 1000, [], out _));
 
     [Theory]
     [InlineData(1, 1000, 2, 0)]
@@ -25,7 +25,7 @@ public sealed class FillAnswerTests
     public void A_response_has_an_entry_however_small_the_limit_or_names_the_preceding_position(long from, long bytesMax, int count, long termBefore)
     {
         List<Entry> entries = [];
-        Assert.True(LogFill.TryAnswer(new FillRequest(new LogPosition(3, 8), from), new RaftLog(), Pieces, bytesMax, entries, out LogPosition previous));
+        Assert.True(LogFill.TryCreateResponse(new FillRequest(new LogPosition(3, 8), from), new RaftLog(), Pieces, bytesMax, entries, out LogPosition previous));
         Assert.Equal((count, termBefore, 7L - count), (entries.Count, previous.Term, previous.Index));
     }
 

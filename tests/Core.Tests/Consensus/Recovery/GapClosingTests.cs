@@ -31,8 +31,8 @@ public sealed class GapClosingTests
     [InlineData(0, nameof(FillProgress.Some))]
     public void A_response_that_reaches_the_snapshot_is_conclusive_only_if_it_knows_the_preceding_term(long previousTerm, string progress)
     {
-        var answer = new FillAnswer(At(3, 5), At(previousTerm, 3), 1);
-        Assert.Equal(progress, FillBefore(Entries(5, 3)).Take(answer, Entries(4, 2), new RaftLog(start: At(1, 3))).ToString());
+        var response = new FillAnswer(At(3, 5), At(previousTerm, 3), 1);
+        Assert.Equal(progress, FillBefore(Entries(5, 3)).Take(response, Entries(4, 2), new RaftLog(start: At(1, 3))).ToString());
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class GapClosingTests
     public void A_response_reports_that_nothing_precedes_the_first_entry_and_holds_nothing_from_an_earlier_response()
     {
         List<Entry> entries = [.. Entries(7, 1)];
-        Assert.True(LogFill.TryAnswer(new FillRequest(At(1, 1), 1), LogOf(1), [], 1000, entries, out LogPosition previous));
+        Assert.True(LogFill.TryCreateResponse(new FillRequest(At(1, 1), 1), LogOf(1), [], 1000, entries, out LogPosition previous));
         Assert.Equal((0, LogPosition.Origin), (entries.Count, previous));
     }
 
@@ -67,7 +67,7 @@ public sealed class GapClosingTests
     public void A_piece_provides_an_entry_that_the_log_has_compacted()
     {
         List<Entry> entries = [];
-        Assert.True(LogFill.TryAnswer(new FillRequest(At(1, 3), 1), new RaftLog(start: At(1, 3)), [new LogPiece(Entries(2, 1, 1))], 1000, entries, out _));
+        Assert.True(LogFill.TryCreateResponse(new FillRequest(At(1, 3), 1), new RaftLog(start: At(1, 3)), [new LogPiece(Entries(2, 1, 1))], 1000, entries, out _));
         Assert.Equal(At(1, 2), Assert.Single(entries).Position);
     }
 

@@ -44,13 +44,13 @@ public sealed class SnapshotDeliveryTests
     [Fact]
     public void A_silent_peer_holds_up_saves_only_if_it_has_bytes_to_lose_and_only_for_a_while()
     {
-        Pass(1, isAnswering: false);
+        Pass(1, isResponding: false);
         Assert.False(_peer.Pin.IsAdvancing);
         _peer.OnBytesConfirmed(50, Ms(1));
         Pass(1);
-        Pass(1001, isAnswering: false);
+        Pass(1001, isResponding: false);
         Assert.True(_peer.Pin.IsAdvancing);
-        Pass(1002, isAnswering: false);
+        Pass(1002, isResponding: false);
         Assert.False(_peer.Pin.IsAdvancing);
     }
 
@@ -98,7 +98,7 @@ public sealed class SnapshotDeliveryTests
     [Fact]
     public void A_peer_that_was_silent_resumes_where_it_stopped()
     {
-        Pass(5000, isAnswering: false);
+        Pass(5000, isResponding: false);
         Assert.Equal(0, Pass(5001));
     }
 
@@ -169,9 +169,9 @@ public sealed class SnapshotDeliveryTests
     }
 
     /// <returns>The index that the peer's state has to reach.</returns>
-    private long Pass(int atMs, long storeBytes = 800, bool isAnswering = true, long commitIndex = CommitIndex)
+    private long Pass(int atMs, long storeBytes = 800, bool isResponding = true, long commitIndex = CommitIndex)
     {
-        _peer.TrackProgress(isAnswering, storeBytes, Ms(atMs));
+        _peer.TrackProgress(isResponding, storeBytes, Ms(atMs));
         if (_peer.Delivery is null) _peer.AwaitSnapshot();
         if (_peer.Delivery!.IsRenewalDue)
         {

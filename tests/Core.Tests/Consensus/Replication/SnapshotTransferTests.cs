@@ -87,10 +87,10 @@ public sealed class SnapshotTransferTests
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public void The_wait_is_short_again_after_the_first_response(long answer)
+    public void The_wait_is_short_again_after_the_first_response(long response)
     {
         AssertAsksAt(1100);
-        _transfer.OnProgress(answer, Ms(1150));
+        _transfer.OnProgress(response, Ms(1150));
         AssertAsksAt(1250);
     }
 

@@ -63,7 +63,7 @@ public sealed class CallQueueTests
         FailAll(queue, calls: 1);
         Place(10);
         TriedCall first = Assert.Single(Drain(queue, Hour));
-        Answer(queue, first);
+        Respond(queue, first);
         Assert.Contains("invoice/0", Drain(queue, Hour).Append(first).Select(tried => tried.Call.Id.Key));
     }
 
@@ -74,7 +74,7 @@ public sealed class CallQueueTests
         FailAll(queue, calls: 300);
         TriedCall probe = Assert.Single(Drain(queue, Hour));
         Assert.NotNull(queue.FindFailing());
-        Answer(queue, probe);
+        Respond(queue, probe);
         Assert.Equal(75, Drain(queue, Hour).Length);
     }
 
@@ -253,7 +253,7 @@ public sealed class CallQueueTests
         return [.. begun];
     }
 
-    private static void Answer(CallQueue queue, TriedCall tried)
+    private static void Respond(CallQueue queue, TriedCall tried)
     {
         queue.OnOutcome(tried, tried.Call.EndAs(CallOutcome.Answered), Hour);
         queue.OnEnded(tried);

@@ -25,10 +25,10 @@ public sealed class KeptCommandTests
         Send(new Order(1));
         PendingCall second = Data.PendingCalls.All[0];
 
-        Assert.True(_log.Apply(AnswerTo(first)).IsTooLate);
-        Assert.True(_log.Apply(AnswerTo(second with { Id = second.Id with { Origin = second.Id.Origin + 1 } })).IsTooLate);
-        Assert.False(_log.Apply(AnswerTo(second)).IsTooLate);
-        Assert.True(_log.Apply(AnswerTo(second)).IsTooLate);
+        Assert.True(_log.Apply(ResponseTo(first)).IsTooLate);
+        Assert.True(_log.Apply(ResponseTo(second with { Id = second.Id with { Origin = second.Id.Origin + 1 } })).IsTooLate);
+        Assert.False(_log.Apply(ResponseTo(second)).IsTooLate);
+        Assert.True(_log.Apply(ResponseTo(second)).IsTooLate);
         Assert.Equal(["1 Unknown", "1 Answered r"], _shop.State.Results);
     }
 
@@ -37,7 +37,7 @@ public sealed class KeptCommandTests
     {
         Send(new Order(1));
         Send(new Break(true));
-        Assert.Throws<KeyNotFoundException>(() => _log.Apply(AnswerTo(Data.PendingCalls.All[0])));
+        Assert.Throws<KeyNotFoundException>(() => _log.Apply(ResponseTo(Data.PendingCalls.All[0])));
         Assert.Throws<InvalidOperationException>(() => Send(new Order(1)));
         FailedCommand failed = Assert.Single(Data.Failed);
         Assert.Throws<KeyNotFoundException>(() => _log.Apply(new ServiceCommand.Resolve(failed.Index, IsRetry: true)));
@@ -53,7 +53,7 @@ public sealed class KeptCommandTests
     public void A_result_that_an_operator_skips_is_kept_too()
     {
         Send(new Order(1));
-        _log.Core.Skip(new ApplyContext(100), AnswerTo(Data.PendingCalls.All[0]).EncodeBody());
+        _log.Core.Skip(new ApplyContext(100), ResponseTo(Data.PendingCalls.All[0]).EncodeBody());
         _log.Apply(new ServiceCommand.Resolve(100, IsRetry: true));
         Assert.Equal(["1 Answered r"], _shop.State.Results);
     }
@@ -98,7 +98,7 @@ public sealed class KeptCommandTests
         Assert.Equal((0, 0, 0), (Data.Failed.Count(), Data.PendingCalls.Count, Data.Timers.Count));
     }
 
-    private static ServiceCommand.EndCall AnswerTo(PendingCall call) => call.EndAs(CallOutcome.Answered, """{"Number":"r"}"""u8.ToArray());
+    private static ServiceCommand.EndCall ResponseTo(PendingCall call) => call.EndAs(CallOutcome.Answered, """{"Number":"r"}"""u8.ToArray());
 
     private ServiceCommand.Call EntryOf(object command) =>
         new(command.GetType().Name, "", _log.Core.Messages.Find(command.GetType())!.Format.Write(command, "command"), IsRemote: false);

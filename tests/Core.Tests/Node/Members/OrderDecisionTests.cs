@@ -62,8 +62,8 @@ public sealed class OrderDecisionTests
     [InlineData("1 2 3w", 1, 3, OrderStatus.Busy)]
     [InlineData("1 2l 3w", 1, 3, OrderStatus.LastVoter)]
     [InlineData("1 2 3w", 2, 2, OrderStatus.Done)]
-    public void A_leader_steps_down_for_another_server_that_responds(string members, uint named, uint answering, OrderStatus status) =>
-        Assert.Equal(status, new Desk(members, MemberOrder.StepDown(new NodeId(named))).Confirm(answering).Status);
+    public void A_leader_steps_down_for_another_server_that_responds(string members, uint named, uint responding, OrderStatus status) =>
+        Assert.Equal(status, new Desk(members, MemberOrder.StepDown(new NodeId(named))).Confirm(responding).Status);
 
     [Theory]
     [InlineData(2, OrderStatus.Done)]
@@ -122,7 +122,7 @@ public sealed class OrderDecisionTests
     {
         var desk = new Desk("1 2 3a", MemberOrder.Join(N4, null));
         Assert.Equal(new OrderAnswer(OrderStatus.NotHeard, N4), desk.Confirm(2));
-        desk.AnswerProbe(StampOf(4), new JoinProbe(0, "new:1", isReadOnly, isPromotable, isWitness));
+        desk.RespondToProbe(StampOf(4), new JoinProbe(0, "new:1", isReadOnly, isPromotable, isWitness));
         Assert.Equal(new OrderAnswer(OrderStatus.NotHeard, N4, "new:1"), desk.Ask());
         desk.Leader.Connections[N4] = "new:1";
         Assert.Equal(OrderStatus.Begun, desk.Ask().Status);
@@ -142,7 +142,7 @@ public sealed class OrderDecisionTests
         desk.Confirm(2);
         Assert.Contains("new:1", desk.Leader.Routes.Single(route => route.Peer == node).Addresses);
         desk.Leader.Connections[node] = "new:1";
-        desk.AnswerProbe(isWiped ? Wiped : StampOf(id), new JoinProbe(0, said));
+        desk.RespondToProbe(isWiped ? Wiped : StampOf(id), new JoinProbe(0, said));
         Assert.Equal(status, desk.Ask().Status);
         Assert.Equal("n1 n2 n3", desk.Leader.Raft.Membership.ToString());
         Assert.Equal(status == OrderStatus.Begun ? "new:1" : "n3:1", desk.Leader.Raft.Membership.FindOrDefault(N3).Address);
@@ -228,19 +228,19 @@ public sealed class OrderDecisionTests
         }
 
         /// <summary>Returns the first decision, after these peers have responded to the round that follows the request.</summary>
-        public OrderAnswer Confirm(params ReadOnlySpan<uint> answering)
+        public OrderAnswer Confirm(params ReadOnlySpan<uint> responding)
         {
             Assert.Equal(OrderStatus.Confirming, Ask().Status);
-            Leader.Beat(answering);
+            Leader.Beat(responding);
             return Ask();
         }
 
-        public void AnswerProbe(DirectoryStamp stamp, JoinProbe answer)
+        public void RespondToProbe(DirectoryStamp stamp, JoinProbe reply)
         {
             (NodeId to, JoinProbe probe) = Assert.Single(Leader.Take<JoinProbe>());
             Assert.Equal(_order.Node, to);
             Leader.Admits(to.Value, stamp, MessageKind.JoinProbe);
-            Server.OnProbe(to, answer with { Id = probe.Id });
+            Server.OnProbe(to, reply with { Id = probe.Id });
         }
     }
 }

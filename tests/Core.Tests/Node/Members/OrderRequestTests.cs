@@ -36,7 +36,7 @@ public sealed class OrderRequestTests
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 2050);
         carrier.Tick(0);
-        carrier.Answer(N2, 50, OrderStatus.Confirming, token: 9);
+        carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
         Assert.Equal(Ms(50), carrier.Wait);
         Assert.Equal([(N2, new OrderRequest(51, 9, Order))], carrier.Tick(50));
         Assert.Empty(carrier.Tick(999));
@@ -58,9 +58,9 @@ public sealed class OrderRequestTests
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 100);
         carrier.Tick(0);
-        carrier.Answer(N2, 50, OrderStatus.Confirming, token);
+        carrier.Respond(N2, 50, OrderStatus.Confirming, token);
         carrier.Tick(50);
-        carrier.Answer(N2, 51, status, token: 10);
+        carrier.Respond(N2, 51, status, token: 10);
         carrier.Tick(50);
         Assert.Equal(new OrderResult(new OrderAnswer(status), mayHaveActed), order.Result);
     }
@@ -74,7 +74,7 @@ public sealed class OrderRequestTests
         var carrier = Carrier.Following();
         PendingOrder order = carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
-        carrier.Answer(new NodeId(from), id, OrderStatus.Done);
+        carrier.Respond(new NodeId(from), id, OrderStatus.Done);
         Assert.Equal(counts, order.Result is not null);
     }
 
@@ -88,7 +88,7 @@ public sealed class OrderRequestTests
         Assert.Equal(["hint:1"], carrier.Own.Routes.Single(route => route.Peer == N4).Addresses);
         Assert.Equal(N4, Assert.Single(carrier.Tick(50)).To);
         int changes = carrier.Own.RouteChanges;
-        carrier.Answer(N4, 51, OrderStatus.NoLeader);
+        carrier.Respond(N4, 51, OrderStatus.NoLeader);
         Assert.Equal(changes, carrier.Own.RouteChanges);
     }
 
@@ -131,7 +131,7 @@ public sealed class OrderRequestTests
     {
         var carrier = new Carrier(new ScriptedRaft("new 1l 2"));
         carrier.Tick(0);
-        carrier.Answer(N2, Assert.Single(carrier.Tick(50)).Message.Id, status);
+        carrier.Respond(N2, Assert.Single(carrier.Tick(50)).Message.Id, status);
         Assert.Equal(reports, carrier.Own.Told<JoinFailed>().Count);
         Assert.Equal(Ms(8000), carrier.Wait);
         carrier.Tick(7999);
@@ -161,7 +161,7 @@ public sealed class OrderRequestTests
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
-        carrier.Answer(N2, 50, OrderStatus.NotMember);
+        carrier.Respond(N2, 50, OrderStatus.NotMember);
         Assert.Empty(carrier.Own.Told<JoinFailed>());
     }
 
@@ -172,7 +172,7 @@ public sealed class OrderRequestTests
         PendingOrder order = carrier.Add(deadlineMs: 500);
         carrier.Tick(0);
         carrier.Own.Pass(Ms(600));
-        carrier.Answer(N2, 50, OrderStatus.Confirming, token: 9);
+        carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
         carrier.Tick(0);
         Assert.NotNull(order.Result);
     }
@@ -205,7 +205,7 @@ public sealed class OrderRequestTests
             return Own.Take<OrderRequest>();
         }
 
-        public void Answer(NodeId from, ulong id, OrderStatus status, ulong token = 0) =>
+        public void Respond(NodeId from, ulong id, OrderStatus status, ulong token = 0) =>
             Client.OnResponse(from, new OrderResponse(id, token, new OrderAnswer(status)), Own.Now);
     }
 }

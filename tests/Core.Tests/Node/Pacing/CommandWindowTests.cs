@@ -24,7 +24,7 @@ public sealed class CommandWindowTests
         TimedCluster cluster = WarmCluster(RoundTrip);
         OpenWindow(cluster, HostsAt(cluster, at)[0]);
         Call[] calls = HostsAt(cluster, at)[0].Burst(8000, applyMs: 0);
-        cluster.RunUntilAnswered(calls);
+        cluster.RunUntilCompleted(calls);
 
         Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
         Assert.InRange(calls[^1].Took / RoundTrip / roundTripsPerCommand, 0, 10);
@@ -37,7 +37,7 @@ public sealed class CommandWindowTests
         OpenWindow(cluster, cluster.Leader);
         cluster.Leader.Burst(5000, applyMs: 0);
         Call[] puts = [.. Enumerable.Range(0, 100).Select(_ => cluster.Leader.Put())];
-        cluster.RunUntilAnswered(puts);
+        cluster.RunUntilCompleted(puts);
 
         Assert.All(puts, put => Assert.Equal(OperationOutcome.Applied, put.Outcome));
         Assert.InRange(puts[^1].Took / RoundTrip, 0, 1.2);
@@ -51,7 +51,7 @@ public sealed class CommandWindowTests
         foreach (Host host in cluster.Hosts) host.Burst(3000, applyMs: 0);
         cluster.Run(seconds: 0.06);
         Call[] others = [cluster.Leader.Put(), .. cluster.Leader.BurstForSecondMachine(20)];
-        cluster.RunUntilAnswered(others);
+        cluster.RunUntilCompleted(others);
 
         Assert.All(others, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
         Assert.InRange(others.Max(call => call.Took) / RoundTrip, 0, 1.2);
@@ -65,7 +65,7 @@ public sealed class CommandWindowTests
         (Call[] first, Call[] second) = (leader.Burst(4500, applyMs: 0), leader.BurstForSecondMachine(4500));
         cluster.Run(seconds: 0.55);
         Call put = leader.Put();
-        cluster.RunUntilAnswered([put, .. first, .. second]);
+        cluster.RunUntilCompleted([put, .. first, .. second]);
 
         Assert.All([put, .. first, .. second], call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
         Assert.InRange(put.Took / RoundTrip, 0, 1.2);
@@ -81,7 +81,7 @@ public sealed class CommandWindowTests
         Call[] calls = [.. cluster.Hosts.SelectMany(host => host.Burst(1000, applyMs: 0))];
         ReadOnlyMemory<byte> payload = Host.Work(0, applyMs: 0).Fill(0, 0, 0);
         for (int i = 0; i < 1000; i++) leader.Post(now => leader.Node.SubmitCommand(1, EntryKind.Command, payload, now));
-        cluster.RunUntilAnswered(calls);
+        cluster.RunUntilCompleted(calls);
 
         Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
         Assert.Equal(1000, leader.Commands.Count(status => status == CommandStatus.Applied));
@@ -94,7 +94,7 @@ public sealed class CommandWindowTests
     {
         TimedCluster cluster = WarmCluster(TimeSpan.FromMilliseconds(10));
         Call[] calls = HostsAt(cluster, at)[0].Burst(900, applyMs: 0, checkMs: 3);
-        cluster.RunUntilAnswered(calls);
+        cluster.RunUntilCompleted(calls);
 
         Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
     }
@@ -109,7 +109,7 @@ public sealed class CommandWindowTests
         OpenWindow(cluster, host);
         (long term, int before) = (cluster.Term, cluster.Leader.Applied.Count);
         Call[] calls = host.Burst(900, applyMs: 0, checkMs: 3);
-        cluster.RunUntilAnswered(calls);
+        cluster.RunUntilCompleted(calls);
 
         Assert.Equal(term, cluster.Term);
         Assert.Empty(calls.Select(call => call.Outcome).Except([OperationOutcome.Applied, OperationOutcome.Overloaded]));
@@ -130,7 +130,7 @@ public sealed class CommandWindowTests
 
         Assert.InRange(LargestBacklogUntil(cluster, () => cluster.Now >= settledAt), BacklogOfOneNode, BacklogInTransition + InternalEntries);
         Assert.InRange(LargestBacklogUntil(cluster, () => cluster.Now >= settledAt + (4 * RoundTrip)), 0, BacklogOfAllNodes + InternalEntries);
-        cluster.RunUntilAnswered([.. ofFirst, .. ofOthers]);
+        cluster.RunUntilCompleted([.. ofFirst, .. ofOthers]);
         Assert.All([.. ofFirst, .. ofOthers], call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
     }
 
@@ -184,7 +184,7 @@ public sealed class CommandWindowTests
         Call[] calls = leader.Burst(2000, applyMs: 0);
         leader.Post(_ => leader.Node.CancelOperation(calls[0].Token));
         leader.Post(_ => leader.Node.CancelOperation(calls[1500].Token));
-        cluster.RunUntilAnswered(calls);
+        cluster.RunUntilCompleted(calls);
 
         Assert.Equal((OperationOutcome.Unknown, TimeSpan.Zero), (calls[0].Outcome!.Value, calls[0].Took));
         Assert.Equal((OperationOutcome.NoLeader, TimeSpan.Zero), (calls[1500].Outcome!.Value, calls[1500].Took));
@@ -196,14 +196,14 @@ public sealed class CommandWindowTests
     private static TimedCluster WarmCluster(TimeSpan roundTrip)
     {
         var cluster = new TimedCluster(latency: roundTrip / 2, hasSecondMachine: true);
-        cluster.RunUntilAnswered(cluster.Leader.BurstForSecondMachine(20));
-        cluster.RunUntilAnswered([.. cluster.Hosts.SelectMany(host => host.Burst(20, applyMs: 0))]);
+        cluster.RunUntilCompleted(cluster.Leader.BurstForSecondMachine(20));
+        cluster.RunUntilCompleted([.. cluster.Hosts.SelectMany(host => host.Burst(20, applyMs: 0))]);
         cluster.Run(seconds: 0.5);
         return cluster;
     }
 
     /// <summary>Sends fast commands from one node only, until it has the largest window.</summary>
-    private static void OpenWindow(TimedCluster cluster, Host host) => cluster.RunUntilAnswered(host.Burst(3000, applyMs: 0));
+    private static void OpenWindow(TimedCluster cluster, Host host) => cluster.RunUntilCompleted(host.Burst(3000, applyMs: 0));
 
     /// <summary>Runs the cluster until a condition holds, and returns the largest number of entries that the leader had not applied.</summary>
     private static long LargestBacklogUntil(TimedCluster cluster, Func<bool> isDone)

@@ -37,7 +37,7 @@ public sealed class FencedOperationTests
         if (!isCutOff) first.Post(now => first.Node.TransferLeadership(NodeId.None, now));
         _cluster.RunUntil(() => _cluster.Leader is { } next && next != first);
         first.IsCutOff = false;
-        _cluster.RunUntilAnswered(calls);
+        _cluster.RunUntilCompleted(calls);
         _cluster.Run(seconds: 3);
 
         Assert.DoesNotContain(MessageKind.ForwardedCommand, first.Sent);
@@ -92,7 +92,7 @@ public sealed class FencedOperationTests
 
     private OperationOutcome? OutcomeOf(Call call)
     {
-        _cluster.RunUntilAnswered(call);
+        _cluster.RunUntilCompleted(call);
         return call.Outcome;
     }
 

@@ -26,7 +26,7 @@ public sealed class InternalReportTests
     public void A_follower_that_forwards_a_write_of_a_client_is_notified_of_each_commit()
     {
         _cluster.Run(seconds: 2);
-        _cluster.RunUntilAnswered(_cluster.Follower.Put());
+        _cluster.RunUntilCompleted(_cluster.Follower.Put());
         Assert.InRange(HeartbeatsPerWrite(seconds: 0.5), 0.9, 3);
     }
 
@@ -38,7 +38,7 @@ public sealed class InternalReportTests
         int writes = 0;
         for (TimeSpan end = _cluster.Now + TimeSpan.FromSeconds(seconds); _cluster.Now < end; writes++)
         {
-            _cluster.RunUntilAnswered(leader.Burst(1, applyMs: 0));
+            _cluster.RunUntilCompleted(leader.Burst(1, applyMs: 0));
             _cluster.Run(seconds: 0.001);
         }
 

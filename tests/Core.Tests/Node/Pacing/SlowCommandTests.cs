@@ -29,11 +29,11 @@ public sealed class SlowCommandTests
     public void A_burst_causes_no_election_and_no_unknown_outcome(string at, bool afterQuickCommands, byte applyMs, byte checkMs)
     {
         Host[] hosts = at == "all" ? _cluster.Hosts : [at == "leader" ? _cluster.Leader : _cluster.Follower];
-        if (afterQuickCommands) _cluster.RunUntilAnswered(hosts[0].Burst(100, applyMs: 0));
+        if (afterQuickCommands) _cluster.RunUntilCompleted(hosts[0].Burst(100, applyMs: 0));
         (long term, int before) = (_cluster.Term, _cluster.Leader.Applied.Count);
 
         Call[] calls = [.. hosts.SelectMany(host => host.Burst(1000 / hosts.Length, applyMs, checkMs))];
-        _cluster.RunUntilAnswered(calls);
+        _cluster.RunUntilCompleted(calls);
         _cluster.Run(seconds: 3);
 
         Assert.Equal(term, _cluster.Term);
@@ -60,7 +60,7 @@ public sealed class SlowCommandTests
     {
         Host host = _cluster.Follower;
         Call[] calls = [host.Submit(Host.Work(-1, applyMs: 200)), .. host.Burst(5000, applyMs: 0)];
-        _cluster.RunUntilAnswered(calls);
+        _cluster.RunUntilCompleted(calls);
 
         Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
         Assert.Equal(Enumerable.Range(-1, 5001), _cluster.Leader.Applied);
@@ -72,7 +72,7 @@ public sealed class SlowCommandTests
         _cluster.Leader.Burst(1000, applyMs: 5);
         _cluster.Run(seconds: 0.5);
         Call put = _cluster.Leader.Put();
-        _cluster.RunUntilAnswered(put);
+        _cluster.RunUntilCompleted(put);
 
         Assert.Equal(OperationOutcome.Applied, put.Outcome);
         Assert.InRange(put.Took.TotalSeconds, 0, 0.5);
@@ -82,7 +82,7 @@ public sealed class SlowCommandTests
     public void Commands_of_the_store_do_not_each_read_the_clock()
     {
         Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 1000).Select(_ => leader.Put())]);
+        _cluster.RunUntilCompleted([.. Enumerable.Range(0, 1000).Select(_ => leader.Put())]);
         Assert.InRange(leader.ClockReadings, 0, 100);
     }
 
@@ -92,7 +92,7 @@ public sealed class SlowCommandTests
         Host host = _cluster.Follower;
         Call[] calls = host.Burst(300, applyMs: 5);
         host.Post(_ => host.Node.CancelOperation(calls[50].Token));
-        _cluster.RunUntilAnswered(calls[100]);
+        _cluster.RunUntilCompleted(calls[100]);
         host.Post(host.Node.BeginStopping);
         _cluster.Run(seconds: 2);
 
@@ -110,9 +110,9 @@ public sealed class SlowCommandTests
         Call[] lost = _cluster.Hosts[0].Burst(100, applyMs: 0);
         _cluster.Run(seconds: 3);
         Call[] late = _cluster.Hosts[0].Burst(100, applyMs: 0);
-        _cluster.RunUntilAnswered(lost);
+        _cluster.RunUntilCompleted(lost);
         foreach (Host host in _cluster.Hosts) host.IsCutOff = false;
-        _cluster.RunUntilAnswered(late);
+        _cluster.RunUntilCompleted(late);
 
         Assert.All(lost, call => Assert.Equal((OperationOutcome.NoLeader, RequestTimeout), (call.Outcome!.Value, call.Took)));
         Assert.All(late, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
@@ -122,7 +122,7 @@ public sealed class SlowCommandTests
     public void A_leader_rejects_the_backlog_of_a_sender_that_does_not_pace_itself()
     {
         Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 5));
+        _cluster.RunUntilCompleted(leader.Burst(20, applyMs: 5));
         long term = _cluster.Term;
         ReadOnlyMemory<byte> payload = Host.Work(0, applyMs: 5).Fill(0, 0, 0);
         for (int i = 0; i < 1000; i++) leader.Post(now => leader.Node.SubmitCommand(1, EntryKind.Command, payload, now));

@@ -65,7 +65,7 @@ internal sealed class TimedCluster
     /// <summary>Lets no sync finish on any node for a while.</summary>
     public void StallDisks(double seconds) => _disksResumeAt = Now + TimeSpan.FromSeconds(seconds);
 
-    public void RunUntilAnswered(params IEnumerable<Call> calls) => RunUntil(() => calls.All(call => call.Outcome is not null));
+    public void RunUntilCompleted(params IEnumerable<Call> calls) => RunUntil(() => calls.All(call => call.Outcome is not null));
 
     public void RunUntil(Func<bool> isDone)
     {
@@ -87,7 +87,7 @@ internal sealed class TimedCluster
 
         public Rejection? RejectedWith { get; private set; }
 
-        public void Answer(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
+        public void Respond(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
         {
             Assert.Null(Outcome);
             (Outcome, RejectedWith, Took) = (outcome, RejectionCodec.Read(outcome, reply), now - madeAt);
@@ -190,7 +190,7 @@ internal sealed class TimedCluster
 
         public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Commands.Add(status);
 
-        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Answer(outcome, reply, _clock);
+        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Respond(outcome, reply, _clock);
 
         public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Assert.Fail("no read was submitted");
 

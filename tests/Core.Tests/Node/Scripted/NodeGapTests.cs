@@ -50,9 +50,9 @@ public sealed class NodeGapTests
     public void A_peer_that_knows_a_part_of_a_gap_is_immediately_asked_for_the_rest(string pieces, string askedLater)
     {
         ScriptedNode node = Damaged(pieces);
-        Answer(node, "1:19 1:20");
+        Respond(node, "1:19 1:20");
         Assert.Empty(node.Take<FillRequest>());
-        Answer(node, "1:3 1:4 1:5");
+        Respond(node, "1:3 1:4 1:5");
         Assert.Equal([(3, new FillRequest(Position("1:4"), 3))], node.Take<FillRequest>());
         Assert.Equal(askedLater, NextAnchors(node));
     }
@@ -63,7 +63,7 @@ public sealed class NodeGapTests
     public void A_gap_that_is_closed_ends_the_recovery_only_if_nothing_else_may_be_missing(bool mayBeFilled)
     {
         ScriptedNode node = Damaged("1:5 1:6", mayBeFilled);
-        Answer(node, "1:2 1:3 1:4 1:5");
+        Respond(node, "1:2 1:3 1:4 1:5");
         Assert.Equal((false, Position("1:6"), !mayBeFilled), (node.Node.IsFilling, node.Raft.Log.Last, node.Raft.IsRecovering));
         Assert.Equal(("", mayBeFilled ? 0 : 6L), (NextAnchors(node), node.Node.ReadableIndex));
     }
@@ -79,7 +79,7 @@ public sealed class NodeGapTests
             Recovery = RecoveryReason.Damaged,
             Pieces = Pieces(pieces),
         });
-        Answer(node, "1:2 3:3 3:4");
+        Respond(node, "1:2 3:3 3:4");
         Assert.Equal(askedLater, NextAnchors(node));
         Assert.Equal(Position("2:2"), AcceptLoss(node));
     }
@@ -99,7 +99,7 @@ public sealed class NodeGapTests
     public void An_earlier_gap_that_is_closed_enters_the_log_only_with_an_accepted_loss()
     {
         ScriptedNode node = Damaged("1:5, 1:9");
-        Answer(node, "1:2 1:3 1:4 1:5");
+        Respond(node, "1:2 1:3 1:4 1:5");
         Assert.Equal("1:9", NextAnchors(node));
         Assert.Equal(LossOutcome.WouldGiveUpMore, node.Node.AcceptLoss(node.Now).Outcome);
         Assert.Equal(2, node.Raft.Log.LastIndex);
@@ -112,8 +112,8 @@ public sealed class NodeGapTests
     public void An_accepted_loss_keeps_the_furthest_of_the_earlier_gaps_that_are_closed(string first, string second)
     {
         ScriptedNode node = Damaged("1:4, 1:7, 1:11");
-        Answer(node, first);
-        Answer(node, second);
+        Respond(node, first);
+        Respond(node, second);
         Assert.Equal(Position("1:7"), AcceptLoss(node));
     }
 
@@ -122,7 +122,7 @@ public sealed class NodeGapTests
     {
         ScriptedNode node = Damaged("1:4", mayBeFilled: false);
         node.Follow(2, term: 4);
-        Answer(node, "1:2 1:3 1:4");
+        Respond(node, "1:2 1:3 1:4");
         node.Receive(3, new StaleTerm(5));
         node.Settle();
         Assert.Equal(2, node.Raft.Log.LastIndex);
@@ -135,7 +135,7 @@ public sealed class NodeGapTests
     public void Repaired_entries_are_forgotten_when_a_leader_sends_an_entry(bool hasPassEnded)
     {
         ScriptedNode node = Damaged("1:5, 1:9");
-        Answer(node, "1:2 1:3 1:4 1:5");
+        Respond(node, "1:2 1:3 1:4 1:5");
         node.Follow(2, term: 4);
         node.Append(Entries("1:3"));
         node.Receive(3, new StaleTerm(5));
@@ -150,7 +150,7 @@ public sealed class NodeGapTests
         node.Follow(2, term: 4);
         Assert.True(node.Node.IsFilling);
         node.Append(Entries("1:3"));
-        Answer(node, "1:2 1:3 1:4 1:5");
+        Respond(node, "1:2 1:3 1:4 1:5");
         Assert.Equal((3L, true), (node.Raft.Log.LastIndex, node.Raft.IsRecovering));
     }
 
@@ -206,7 +206,7 @@ public sealed class NodeGapTests
         });
 
     /// <summary>Has node 3 respond with the entries between the first and the last of these.</summary>
-    private static void Answer(ScriptedNode node, string run)
+    private static void Respond(ScriptedNode node, string run)
     {
         Entry[] entries = Entries(run);
         node.Receive(3, new FillAnswer(entries[^1].Position, entries[0].Position, entries.Length - 2), new(entries.AsSpan(1..^1)));

@@ -13,7 +13,7 @@ public sealed class NodeReadTests
     {
         ScriptedNode leader = Leading();
         leader.Node.BeginStopping(leader.Now);
-        AssertAnswersAtOnce(leader, eventual: ReadStatus.Stopping, others: ReadStatus.Stopping);
+        AssertRespondsImmediately(leader, eventual: ReadStatus.Stopping, others: ReadStatus.Stopping);
     }
 
     [Fact]
@@ -21,7 +21,7 @@ public sealed class NodeReadTests
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Doubt();
-        AssertAnswersAtOnce(follower, eventual: ReadStatus.NoLeader, others: ReadStatus.NoLeader);
+        AssertRespondsImmediately(follower, eventual: ReadStatus.NoLeader, others: ReadStatus.NoLeader);
         follower.Pump();
         Assert.False(follower.Node.Gate.Admits(ReadConsistency.Eventual, follower.Now));
     }
@@ -31,7 +31,7 @@ public sealed class NodeReadTests
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Abandon();
-        AssertAnswersAtOnce(follower, eventual: ReadStatus.NoLeader, others: ReadStatus.NoLeader);
+        AssertRespondsImmediately(follower, eventual: ReadStatus.NoLeader, others: ReadStatus.NoLeader);
     }
 
     [Fact]
@@ -39,11 +39,11 @@ public sealed class NodeReadTests
     {
         ScriptedNode follower = Following();
         follower.Remove();
-        AssertAnswersAtOnce(follower, eventual: ReadStatus.Ready, others: ReadStatus.NoLeader);
+        AssertRespondsImmediately(follower, eventual: ReadStatus.Ready, others: ReadStatus.NoLeader);
     }
 
     [Fact]
-    public void A_node_that_waits_to_be_added_serves_eventual_reads_only() => AssertAnswersAtOnce(
+    public void A_node_that_waits_to_be_added_serves_eventual_reads_only() => AssertRespondsImmediately(
         new ScriptedNode(members: new Membership(Voters(3).Members[1..].ToArray())), eventual: ReadStatus.Ready, others: ReadStatus.NoLeader);
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class NodeReadTests
         Assert.Equal(0, node.Node.PendingReads);
     }
 
-    private static void AssertAnswersAtOnce(ScriptedNode node, ReadStatus eventual, ReadStatus others)
+    private static void AssertRespondsImmediately(ScriptedNode node, ReadStatus eventual, ReadStatus others)
     {
         node.Node.SubmitRead(1, ReadConsistency.Eventual);
         node.Node.SubmitRead(2, ReadConsistency.Lease);

@@ -16,7 +16,7 @@ internal static class MembershipProperty
     {
         var dice = new TestDice(random);
         var list = PlainMembers.Draw(dice);
-        JudgeAnswers(list, list.Build(), dice);
+        CheckQueries(list, list.Build(), dice);
         for (int round = 0; round < Rounds; round++)
         {
             PlainMembers other = Vary(list, dice);
@@ -28,7 +28,7 @@ internal static class MembershipProperty
         TryHistory(dice);
     }
 
-    public static void JudgeAnswers(PlainMembers list, Membership built, TestDice dice)
+    public static void CheckQueries(PlainMembers list, Membership built, TestDice dice)
     {
         Expect(PlainMembers.Of(built).IsSameAs(list), "is not what it was made of", list);
         Expect(MembershipFormat.Write(built).AsSpan().SequenceEqual(list.ToBytes()), "is not written as documented", list);

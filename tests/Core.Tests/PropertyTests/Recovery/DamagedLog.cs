@@ -35,17 +35,17 @@ internal sealed record DamagedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pie
 
     /// <summary>Has the engine serve a request from this log, and checks that the response is correct and as long as possible.</summary>
     /// <returns>The response, or null if there is none.</returns>
-    public (FillAnswer Answer, Entry[] Entries)? Answer(FillRequest request, LogTree tree, int bytesMax)
+    public (FillAnswer Answer, Entry[] Entries)? Respond(FillRequest request, LogTree tree, int bytesMax)
     {
         LogPosition anchor = request.Anchor;
         RaftLog log = LogTree.LogOf(Path, SnapshotIndex);
         List<Entry> entries = [default];
-        bool isAnswered = LogFill.TryAnswer(request, log, Array.ConvertAll(Pieces, piece => new LogPiece(piece)), bytesMax, entries, out LogPosition previous);
+        bool hasResponse = LogFill.TryCreateResponse(request, log, Array.ConvertAll(Pieces, piece => new LogPiece(piece)), bytesMax, entries, out LogPosition previous);
         long[] floors = LogLeadsTo(anchor) ? [SnapshotIndex + 1]
             : anchor.Index == 1 && Pieces.Any(piece => piece[0].Position == anchor) ? [1]
             : [.. PiecesLeadingTo(anchor).Select(piece => piece[0].Index)];
-        Same("whether a request for a fill is answered", floors.Length > 0, isAnswered);
-        if (!isAnswered) return null;
+        Same("whether a request for a fill is answered", floors.Length > 0, hasResponse);
+        if (!hasResponse) return null;
         Entry[] before = tree.UpTo(anchor)[..^1];
         SameList("the entries of a fill", before[(int)previous.Index..].Select(entry => entry.Position), entries.Select(entry => entry.Position));
         int bytes = entries.Sum(entry => entry.Size);

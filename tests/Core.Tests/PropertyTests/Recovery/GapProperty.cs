@@ -73,7 +73,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         {
             Entry[] common = tree.Of(dice.Between(2, LogTree.Terms));
             var own = DamagedLog.Draw(dice, tree, common, common.Length / 2, dice.Between(2, 4));
-            for (int i = 0; i < 2; i++) own.Answer(DrawRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
+            for (int i = 0; i < 2; i++) own.Respond(DrawRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
             if (own.Pieces.Length > 0) new GapProperty(dice, tree, common, own).Run();
         }
     }
@@ -117,7 +117,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
             Same("from where a node asks at first", Math.Min(Log.LastIndex + 1, request.Anchor.Index), request.From);
         if (_isWitness && _own.Path.Length > 0) Deliver(Three.Voters[1], new FillRequest(Log.Last, From: 1));
         bool isDisturbed = _dice.Chance(0.4);
-        AnswerAll(isDisturbed);
+        RespondToAll(isDisturbed);
 
         // Peers that have everything need no second round, if the log is a part of the same path.
         bool IsAtHand(Entry[] piece) => !isDisturbed && LogTree.Has(_tree.UpTo(piece[0].Position), LogTree.LastOf(_own.Path))
@@ -136,18 +136,18 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         int before = _asked.Count;
         Pump();
         SameList("the peers that are asked again", Three.Voters[1..].ToArray(), _requests.Select(sent => sent.To).Distinct());
-        AnswerAll(isDisturbed: false);
+        RespondToAll(isDisturbed: false);
         return _asked.Count > before;
     }
 
-    private void AnswerAll(bool isDisturbed)
+    private void RespondToAll(bool isDisturbed)
     {
         for (int count = 0; _requests.TryDequeue(out (NodeId To, FillRequest Request) sent); count++)
         {
             Assert.True(count < 10_000, "the node never comes to rest");
             if (isDisturbed && _dice.Chance(0.15)) Disturb();
-            if (_peers.ElementAtOrDefault((int)sent.To.Value - 2)?.Answer(sent.Request, _tree, _bytesMax) is var (answer, entries))
-                Deliver(sent.To, answer, isDisturbed && !_isWitness && _dice.Chance(0.3) ? Spoil(entries) : entries);
+            if (_peers.ElementAtOrDefault((int)sent.To.Value - 2)?.Respond(sent.Request, _tree, _bytesMax) is var (response, entries))
+                Deliver(sent.To, response, isDisturbed && !_isWitness && _dice.Chance(0.3) ? Spoil(entries) : entries);
             if (!isDisturbed || _requests.Count == 0 || _dice.Chance(0.7)) Pump();
         }
     }
@@ -229,9 +229,9 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
             _asked.Add(request);
         }
 
-        foreach ((_, FillAnswer answer, Entry[] entries) in _output.Sent<FillAnswer>())
+        foreach ((_, FillAnswer response, Entry[] entries) in _output.Sent<FillAnswer>())
         {
-            Entry[] due = _tree.UpTo(answer.Anchor)[(int)answer.Previous.Index..^1];
+            Entry[] due = _tree.UpTo(response.Anchor)[(int)response.Previous.Index..^1];
             SameList("the entries that a node gives", due.Select(entry => (entry.Position, entry.Kind)), entries.Select(entry => (entry.Position, entry.Kind)));
         }
 

@@ -125,7 +125,7 @@ internal sealed class LossProperty
             case < 5: Poll(); break;
             case < 7: WaitLong(); break;
             case < 10: _peers[peer] = _dice.Chance(0.4) ? null : DrawPeer(); break;
-            case < 12: Answer(peer, _dice.Between(Math.Max(1, _poll.Asked - 3), _poll.Asked + 1)); break;
+            case < 12: Respond(peer, _dice.Between(Math.Max(1, _poll.Asked - 3), _poll.Asked + 1)); break;
             case < 14: Order(); break;
             case < 16: AskForVote(); break;
             case 16: HearLeader(); break;
@@ -140,7 +140,7 @@ internal sealed class LossProperty
         TimeOut();
         for (int peer = 0; peer < _peers.Length; peer++)
         {
-            if (_dice.Chance(0.9)) Answer(peer, _poll.Asked);
+            if (_dice.Chance(0.9)) Respond(peer, _poll.Asked);
         }
     }
 
@@ -172,7 +172,7 @@ internal sealed class LossProperty
         Compare();
     }
 
-    private void Answer(int peer, long question)
+    private void Respond(int peer, long question)
     {
         if (_poll.Asked == 0 || _peers[peer] is not { } said) return;
         var from = new NodeId((uint)peer + 2);
@@ -238,19 +238,19 @@ internal sealed class LossProperty
         Standing[] atRisk = [.. all.Where(standing => !named.Contains(standing.Member.Id) && (standing.Age is null || standing.Said.Last > longest))];
         bool isOpen = _reason != RecoveryReason.None && IsSound;
         if (IsSound && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
-        LossAnswer answer = default;
-        _node.Pass(() => answer = Raft.AcceptLoss(_node.Now, named));
+        LossAnswer response = default;
+        _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
-        Same("the outcome of an order", due, answer.Outcome);
-        bool IsNamed(Standing standing) => standing.Member.Id == answer.Longest && standing.Said.Last == answer.Last;
-        if (answer.Outcome == LossOutcome.WouldGiveUpMore)
+        Same("the outcome of an order", due, response.Outcome);
+        bool IsNamed(Standing standing) => standing.Member.Id == response.Longest && standing.Said.Last == response.Last;
+        if (response.Outcome == LossOutcome.WouldGiveUpMore)
         {
-            Holds(atRisk.Any(IsNamed) && atRisk.All(standing => standing.Said.Last <= answer.Last), "a refusal names the longest log that would be given up");
+            Holds(atRisk.Any(IsNamed) && atRisk.All(standing => standing.Said.Last <= response.Last), "a refusal names the longest log that would be given up");
         }
-        else if (answer.Outcome == LossOutcome.Accepted)
+        else if (response.Outcome == LossOutcome.Accepted)
         {
             bool isOwn = longest == default || (_mayCampaign && _last >= longest);
-            bool isRight = isOwn ? (answer.Longest, answer.Last) == (Self, _last) : kept.Any(IsNamed) && answer.Last == longest;
+            bool isRight = isOwn ? (response.Longest, response.Last) == (Self, _last) : kept.Any(IsNamed) && response.Last == longest;
             Holds(isRight, "the answer to an order names the log that is to lead");
             _poll.OnOrder();
             Tell((_acceptance = RecoveryStage.LossOrdered).Value);

@@ -14,7 +14,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     private const int FreshQuestions = 2;
     private const int SilentQuestions = 10;
 
-    private readonly List<Answer>[] _answers = Array.ConvertAll(members, _ => new List<Answer>());
+    private readonly List<PollResponse>[] _responses = Array.ConvertAll(members, _ => new List<PollResponse>());
     private long _askedBeforeLeader;
 
     /// <summary>How many questions the node has asked.</summary>
@@ -26,12 +26,12 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         var standings = new Standing[members.Length];
         for (int i = 0; i < members.Length; i++)
         {
-            List<Answer> answers = members[i].Id == LoneNode.Self ? [new Answer(Asked, own())] : _answers[i];
+            List<PollResponse> responses = members[i].Id == LoneNode.Self ? [new PollResponse(Asked, own())] : _responses[i];
 
             // What a node held before its disk was corrupted still counts.
-            LogPosition held = answers.Skip(answers.FindLastIndex(answer => answer.Said.Reason != RecoveryReason.Damaged)).Select(answer => answer.Said.Last)
+            LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Said.Reason != RecoveryReason.Damaged)).Select(response => response.Said.Last)
                 .DefaultIfEmpty().Max();
-            standings[i] = answers is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Said, held) : new Standing(members[i]);
+            standings[i] = responses is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Said, held) : new Standing(members[i]);
         }
 
         return standings;
@@ -40,21 +40,21 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     public void Add(NodeId from, long question, RecoveryNotice said)
     {
         int at = Array.FindIndex(members, member => member.Id == from);
-        if (at >= 0 && question <= Asked && _answers[at].TrueForAll(earlier => earlier.Question <= question)) _answers[at].Add(new Answer(question, said));
+        if (at >= 0 && question <= Asked && _responses[at].TrueForAll(earlier => earlier.Question <= question)) _responses[at].Add(new PollResponse(question, said));
     }
 
     public void OnLeader()
     {
-        foreach (List<Answer> answers in _answers) answers.Clear();
+        foreach (List<PollResponse> responses in _responses) responses.Clear();
         _askedBeforeLeader = Asked;
     }
 
     /// <summary>Applies an accept-loss request, which gives up the logs of silent nodes and the entries lost to corruption.</summary>
     public void OnOrder()
     {
-        foreach (List<Answer> answers in _answers)
+        foreach (List<PollResponse> responses in _responses)
         {
-            if (answers is [.., var newest]) answers.RemoveRange(0, Asked - newest.Question < SilentQuestions ? answers.Count - 1 : answers.Count);
+            if (responses is [.., var newest]) responses.RemoveRange(0, Asked - newest.Question < SilentQuestions ? responses.Count - 1 : responses.Count);
         }
     }
 
@@ -90,5 +90,5 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         public bool MayLead => Member.IsVoter && Said.MayLead;
     }
 
-    private sealed record Answer(long Question, RecoveryNotice Said);
+    private sealed record PollResponse(long Question, RecoveryNotice Said);
 }

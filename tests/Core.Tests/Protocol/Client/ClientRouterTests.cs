@@ -65,7 +65,7 @@ public sealed class ClientRouterTests
         Connect();
         Assert.Equal(3, _nodes.Sent.Count(sent => sent.Kind == EntryKind.Command));
         Assert.Equal(2, _nodes.Sent.Where(sent => sent.Kind == EntryKind.Command).Select(sent => sent.Connection).Distinct().Count());
-        Answer(CommandStatus.Overloaded);
+        Respond(CommandStatus.Overloaded);
         Assert.Empty(_nodes.Completed);
         Pass(RequestTimeout);
         Assert.Equal([(1UL, OperationOutcome.Unknown)], _nodes.Completed);
@@ -75,17 +75,17 @@ public sealed class ClientRouterTests
     public void Writes_that_have_backed_off_find_a_new_leader_soon_without_all_of_them_retrying_often()
     {
         Open();
-        int answered = _nodes.Sent.Count;
+        int responded = _nodes.Sent.Count;
         for (ulong id = 1; id <= 20; id++) Submit(id);
-        for (int ms = 0; ms < 400; ms++) AnswerAllAndPass(CommandStatus.NoLeader);
+        for (int ms = 0; ms < 400; ms++) RespondToAllAndPass(CommandStatus.NoLeader);
         Assert.InRange(_nodes.Sent.Count, 20, 20 * 6);
-        for (int ms = 0; ms < 30; ms++) AnswerAllAndPass(CommandStatus.Applied);
+        for (int ms = 0; ms < 30; ms++) RespondToAllAndPass(CommandStatus.Applied);
         Assert.Equal(20, _nodes.Completed.Count(done => done.Outcome == OperationOutcome.Applied));
 
-        void AnswerAllAndPass(CommandStatus status)
+        void RespondToAllAndPass(CommandStatus status)
         {
-            for (; answered < _nodes.Sent.Count; answered++)
-                _router.OnResult(_nodes.Sent[answered].Connection, _nodes.Sent[answered].Attempt, status, NodeId.None, default, _now);
+            for (; responded < _nodes.Sent.Count; responded++)
+                _router.OnResult(_nodes.Sent[responded].Connection, _nodes.Sent[responded].Attempt, status, NodeId.None, default, _now);
             _now += TimeSpan.FromMilliseconds(1);
             if (_router.NextDeadline <= _now) _router.Tick(_now);
         }
@@ -129,7 +129,7 @@ public sealed class ClientRouterTests
         Pass(Options.SilenceTimeout);
         Assert.Equal([_nodes.Sent[^1].Connection], _nodes.HungUp);
         Connect();
-        Answer(CommandStatus.Applied);
+        Respond(CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.Applied)], _nodes.Completed);
     }
 
@@ -143,7 +143,7 @@ public sealed class ClientRouterTests
         int hungUp = _nodes.HungUp.Count;
         for (ulong id = 10; id < 20 && _nodes.HungUp.Count == hungUp; id++)
         {
-            Answer(status);
+            Respond(status);
             _router.Read(id, ReadConsistency.Eventual, _now + RequestTimeout, _now);
             if (_nodes.Asked.Count > 0) _router.OnReadResult(_nodes.Asked[^1].Connection, _nodes.Asked[^1].Read, ReadStatus.Ready, _now);
             Pass(Options.LeaderlessMax / 4);
@@ -209,7 +209,7 @@ public sealed class ClientRouterTests
         Submit(1000);
         (long connection, ulong attempt, _) = _nodes.Sent[^1];
         _router.OnResult(connection, attempt, CommandStatus.Applied, new NodeId(1), ScriptedNodes.SessionReply(5), _now);
-        Answer(CommandStatus.Applied);
+        Respond(CommandStatus.Applied);
         _nodes.Completed.Clear();
     }
 
@@ -224,7 +224,7 @@ public sealed class ClientRouterTests
 
     private void Submit(ulong id) => _router.Submit(id, new CommandBuffer(1), _now + RequestTimeout, _now);
 
-    private void Answer(CommandStatus status)
+    private void Respond(CommandStatus status)
     {
         (long connection, ulong attempt, _) = _nodes.Sent[^1];
         _router.OnResult(connection, attempt, status, NodeId.None, default, _now);

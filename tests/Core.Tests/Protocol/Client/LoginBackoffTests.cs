@@ -20,13 +20,13 @@ public sealed class LoginBackoffTests
         Assert.Equal([0, 1, 3], SecondsOfTries(_backoff.OnRejected, seconds: 4));
     }
 
-    private List<int> SecondsOfTries(Action<TimeSpan> answer, int seconds)
+    private List<int> SecondsOfTries(Action<TimeSpan> response, int seconds)
     {
         List<int> tries = [];
         foreach (int second in Enumerable.Range(0, seconds).Where(second => _backoff.IsDue(TimeSpan.FromSeconds(second))))
         {
             tries.Add(second);
-            answer(TimeSpan.FromSeconds(second));
+            response(TimeSpan.FromSeconds(second));
         }
 
         return tries;

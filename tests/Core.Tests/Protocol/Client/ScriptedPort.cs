@@ -29,7 +29,7 @@ internal sealed class ScriptedPort : ISessionPort
     public void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Sent.Add((attempt, kind, payload));
-        if (OnTheSpot?.Invoke(kind) is { } status) Answer(attempt, status, kind);
+        if (OnTheSpot?.Invoke(kind) is { } status) Respond(attempt, status, kind);
     }
 
     public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
@@ -39,7 +39,7 @@ internal sealed class ScriptedPort : ISessionPort
         AfterCompletion?.Invoke(operation);
     }
 
-    public void Answer(ulong attempt, CommandStatus status, EntryKind kind = EntryKind.Command)
+    public void Respond(ulong attempt, CommandStatus status, EntryKind kind = EntryKind.Command)
     {
         byte[] reply = [];
         if (kind == EntryKind.RegisterSession && status == CommandStatus.Applied)
@@ -51,7 +51,7 @@ internal sealed class ScriptedPort : ISessionPort
         Client.OnResult(attempt, status, reply, Now);
     }
 
-    public void AnswerLast(CommandStatus status) => Answer(Sent[^1].Attempt, status, Sent[^1].Kind);
+    public void RespondToLast(CommandStatus status) => Respond(Sent[^1].Attempt, status, Sent[^1].Kind);
 
     /// <summary>Session, sequence and "acknowledged below" of an attempt.</summary>
     public (ulong Session, ulong Sequence, ulong AcknowledgedBelow) EnvelopeOf(int sent)

@@ -24,10 +24,10 @@ public sealed class SessionClientTests
         Submit(1);
         Submit(2);
         Assert.Equal(EntryKind.RegisterSession, Assert.Single(_port.Sent).Kind);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal((100UL, 1UL, 1UL), _port.EnvelopeOf(1));
         Assert.Equal((100UL, 2UL, 1UL), _port.EnvelopeOf(2));
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.Applied);
         Submit(3);
         Assert.Equal((100UL, 3UL, 2UL), _port.EnvelopeOf(3));
         Assert.DoesNotContain(_port.Sent, sent => sent.Attempt == 0);
@@ -43,11 +43,11 @@ public sealed class SessionClientTests
         Submit(1);
         for (int i = 0; i < 5; i++)
         {
-            _port.AnswerLast(obstacle);
+            _port.RespondToLast(obstacle);
             Tick(Options.RetryInterval * (1 << (obstacle == CommandStatus.Unknown ? i : Math.Min(i, 3))));
         }
 
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.Applied)], _port.Completed);
         Assert.All(Enumerable.Range(1, 6), sent => Assert.Equal((100UL, 1UL, 1UL), _port.EnvelopeOf(sent)));
         Assert.Equal(7, _port.Sent.Count);
@@ -61,10 +61,10 @@ public sealed class SessionClientTests
         ulong first = _port.Sent[^1].Attempt;
         Tick(Options.AttemptTimeout);
         Assert.Equal(3, _port.Sent.Count);
-        _port.Answer(first, CommandStatus.Malformed);
+        _port.Respond(first, CommandStatus.Malformed);
         Assert.Empty(_port.Completed);
-        _port.AnswerLast(CommandStatus.Applied);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.Applied)], _port.Completed);
     }
 
@@ -76,7 +76,7 @@ public sealed class SessionClientTests
         Submit(1);
         Submit(2);
         byte[] sent = _port.Sent[2].Payload.ToArray();
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.Applied);
         Tick(Options.AttemptTimeout);
         Assert.Equal((100UL, 2UL, 2UL), _port.EnvelopeOf(3));
         Assert.Equal(sent, _port.Sent[2].Payload.ToArray());
@@ -91,14 +91,14 @@ public sealed class SessionClientTests
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.NoLeader }, OperationOutcome.Unknown)]
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.Overloaded }, OperationOutcome.Unknown)]
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.StorageFull }, OperationOutcome.Unknown)]
-    public void At_its_deadline_an_operation_is_NoLeader_only_if_no_attempt_can_have_been_applied(CommandStatus[] answers, OperationOutcome outcome)
+    public void At_its_deadline_an_operation_is_NoLeader_only_if_no_attempt_can_have_been_applied(CommandStatus[] responses, OperationOutcome outcome)
     {
         Open();
         Submit(1, TimeSpan.FromSeconds(1));
-        for (int i = 0; i < answers.Length; i++)
+        for (int i = 0; i < responses.Length; i++)
         {
             if (i > 0) Tick(Options.RetryInterval);
-            _port.AnswerLast(answers[i]);
+            _port.RespondToLast(responses[i]);
         }
 
         TimeSpan end = TimeSpan.FromSeconds(1);
@@ -106,7 +106,7 @@ public sealed class SessionClientTests
         {
             Assert.True(_client.NextDeadline <= end, "sleeps past the deadline");
             Tick(_client.NextDeadline!.Value - _port.Now);
-            if (_port.Completed.Count == 0 && answers.Length > 0) _port.AnswerLast(answers[^1]);
+            if (_port.Completed.Count == 0 && responses.Length > 0) _port.RespondToLast(responses[^1]);
         }
 
         Assert.Equal([(1UL, outcome)], _port.Completed);
@@ -123,7 +123,7 @@ public sealed class SessionClientTests
     {
         Open();
         Submit(1);
-        _port.AnswerLast(status);
+        _port.RespondToLast(status);
         Assert.Equal([(1UL, outcome)], _port.Completed);
     }
 
@@ -147,7 +147,7 @@ public sealed class SessionClientTests
     {
         Open();
         for (ulong id = 1; id <= 3; id++) Submit(id);
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Unknown);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.Unknown);
         Tick(Options.RetryInterval);
 
         _client.OnResult(_port.Sent[^1].Attempt, CommandStatus.StorageFull, "memory"u8, _port.Now);
@@ -160,13 +160,13 @@ public sealed class SessionClientTests
     {
         Open();
         for (ulong id = 1; id <= 5; id++) Submit(id);
-        foreach ((ulong attempt, _, _) in _port.Sent.Skip(1).ToArray()) _port.Answer(attempt, CommandStatus.SessionExpired);
+        foreach ((ulong attempt, _, _) in _port.Sent.Skip(1).ToArray()) _port.Respond(attempt, CommandStatus.SessionExpired);
         Assert.Empty(_port.Completed);
         Tick(Options.RetryInterval);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal((101UL, 1UL, 1UL), _port.EnvelopeOf(_port.Sent.Count - 3));
         Assert.Equal((101UL, 3UL, 1UL), _port.EnvelopeOf(_port.Sent.Count - 1));
-        foreach ((ulong attempt, _, _) in _port.Sent.TakeLast(3).ToArray()) _port.Answer(attempt, CommandStatus.Applied);
+        foreach ((ulong attempt, _, _) in _port.Sent.TakeLast(3).ToArray()) _port.Respond(attempt, CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.Applied), (2UL, OperationOutcome.Applied), (3UL, OperationOutcome.Applied)], _port.Completed);
     }
 
@@ -178,13 +178,13 @@ public sealed class SessionClientTests
         Submit(2);
         Submit(3);
         ulong[] attempts = [.. _port.Sent.Skip(1).Select(sent => sent.Attempt)];
-        _port.Answer(attempts[1], CommandStatus.SessionExpired);
-        _port.Answer(attempts[0], CommandStatus.Applied);
-        _port.Answer(attempts[2], CommandStatus.Unknown);
+        _port.Respond(attempts[1], CommandStatus.SessionExpired);
+        _port.Respond(attempts[0], CommandStatus.Applied);
+        _port.Respond(attempts[2], CommandStatus.Unknown);
         Assert.Equal([(1UL, OperationOutcome.Applied), (3UL, OperationOutcome.Unknown)], _port.Completed);
         Tick(Options.RetryInterval);
-        _port.AnswerLast(CommandStatus.Applied);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal((2UL, OperationOutcome.Applied), _port.Completed[^1]);
         Assert.Equal(0, _client.Count);
     }
@@ -196,7 +196,7 @@ public sealed class SessionClientTests
         Submit(1);
         Submit(2);
         Tick(Options.AttemptTimeout);
-        _port.Answer(_port.Sent[^2].Attempt, CommandStatus.SessionExpired);
+        _port.Respond(_port.Sent[^2].Attempt, CommandStatus.SessionExpired);
         Assert.Equal([(1UL, OperationOutcome.Unknown)], _port.Completed);
         Tick(Options.AttemptTimeout * 2);
         Assert.Equal([(1UL, OperationOutcome.Unknown), (2UL, OperationOutcome.Unknown)], _port.Completed);
@@ -210,8 +210,8 @@ public sealed class SessionClientTests
         Submit(1);
         Submit(2);
         _port.OnTheSpot = kind => kind == EntryKind.Command ? CommandStatus.SessionExpired : CommandStatus.Applied;
-        _port.Answer(_port.Sent[^1].Attempt, CommandStatus.NoLeader);
-        _port.Answer(_port.Sent[^2].Attempt, CommandStatus.NoLeader);
+        _port.Respond(_port.Sent[^1].Attempt, CommandStatus.NoLeader);
+        _port.Respond(_port.Sent[^2].Attempt, CommandStatus.NoLeader);
         int before = _port.Sent.Count;
         for (int i = 0; i < 100; i++) Tick(Options.RetryInterval);
         Assert.InRange(_port.Sent.Count - before, 20, 60);
@@ -228,14 +228,14 @@ public sealed class SessionClientTests
         Submit(1);
         Submit(2);
         ulong orphan = _port.Sent[^1].Attempt;
-        _port.Answer(_port.Sent[^2].Attempt, CommandStatus.SessionExpired);
+        _port.Respond(_port.Sent[^2].Attempt, CommandStatus.SessionExpired);
         Submit(3);
         Tick(Options.RetryInterval);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal((101UL, 2UL, 1UL), _port.EnvelopeOf(_port.Sent.Count - 1));
-        _port.Answer(orphan, CommandStatus.Applied);
+        _port.Respond(orphan, CommandStatus.Applied);
         Assert.Equal([(2UL, OperationOutcome.Applied)], _port.Completed);
-        _port.Answer(_port.Sent[^1].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[^1].Attempt, CommandStatus.Applied);
         Assert.Equal((3UL, OperationOutcome.Applied), _port.Completed[^1]);
         Assert.Equal(1, _client.Count);
     }
@@ -246,11 +246,11 @@ public sealed class SessionClientTests
         Open();
         for (ulong id = 1; id <= 5; id++) Submit(id);
         Assert.Equal(4, _port.Sent.Count);
-        _port.Answer(_port.Sent[3].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[3].Attempt, CommandStatus.Applied);
         Assert.Equal(4, _port.Sent.Count);
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.Applied);
         Assert.Equal(5, _port.Sent.Count);
-        _port.Answer(_port.Sent[2].Attempt, CommandStatus.Applied);
+        _port.Respond(_port.Sent[2].Attempt, CommandStatus.Applied);
         Assert.Equal(6, _port.Sent.Count);
         Assert.Equal((100UL, 5UL, 4UL), _port.EnvelopeOf(5));
     }
@@ -270,7 +270,7 @@ public sealed class SessionClientTests
         Submit(2, TimeSpan.FromSeconds(1));
         while (_port.Completed.Count < 2)
         {
-            _port.AnswerLast(CommandStatus.NoLeader);
+            _port.RespondToLast(CommandStatus.NoLeader);
             Tick(_client.NextDeadline!.Value - _port.Now);
             if (_port.Completed.Count == 1) Assert.True(_port.Now >= TimeSpan.FromSeconds(1));
         }
@@ -292,7 +292,7 @@ public sealed class SessionClientTests
         Submit(1);
         while (_client.NextDeadline is { } next && next < TimeSpan.FromMinutes(1))
         {
-            _port.AnswerLast(CommandStatus.Unknown);
+            _port.RespondToLast(CommandStatus.Unknown);
             Tick(_client.NextDeadline.Value - _port.Now);
         }
 
@@ -305,7 +305,7 @@ public sealed class SessionClientTests
     {
         Open();
         Submit(1);
-        _port.AnswerLast(CommandStatus.NoLeader);
+        _port.RespondToLast(CommandStatus.NoLeader);
         _client.OnLeaderKnown(_port.Now);
         Assert.Equal(_port.Now, _client.NextDeadline);
         Tick(TimeSpan.Zero);
@@ -326,7 +326,7 @@ public sealed class SessionClientTests
         int before = _port.Sent.Count;
         for (int connection = 0; connection < 100; connection++)
         {
-            _port.AnswerLast(CommandStatus.Unknown);
+            _port.RespondToLast(CommandStatus.Unknown);
             _client.OnLeaderKnown(_port.Now);
             Tick(TimeSpan.FromMilliseconds(500));
         }
@@ -353,7 +353,7 @@ public sealed class SessionClientTests
     {
         Submit(1);
         _client.Cancel(1);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         Assert.Equal([(1UL, OperationOutcome.NoLeader)], _port.Completed);
         Assert.Single(_port.Sent);
     }
@@ -365,8 +365,8 @@ public sealed class SessionClientTests
         for (ulong id = 10; id < 19; id++) Submit(id);
         _client.Submit(99, new StoreCommand.Renew([7]).Encode(), TimeSpan.FromMinutes(1), _port.Now);
 
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.Applied);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
 
         Assert.Equal([(18UL, OperationOutcome.Overloaded), (10UL, OperationOutcome.Applied), (99UL, OperationOutcome.Applied)], _port.Completed);
     }
@@ -377,14 +377,14 @@ public sealed class SessionClientTests
         var client = new SessionClient(new SessionClientOptions { OperationBytesMax = 256 << 20 }, _port, firstAttempt: 1);
         _port.Client = client;
         for (ulong id = 1; id <= 6; id++) client.Submit(id, CommandBuffer.Copy(new byte[8 << 20]), TimeSpan.FromMinutes(1), _port.Now);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
 
         client.Submit(99, new StoreCommand.Renew([7]).Encode(), TimeSpan.FromMinutes(1), _port.Now);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
 
         Assert.Equal([(99UL, OperationOutcome.Applied)], _port.Completed);
         Assert.Equal(1 + 4 + 1, _port.Sent.Count);
-        for (int sent = 1; sent < _port.Sent.Count; sent++) _port.Answer(_port.Sent[sent].Attempt, CommandStatus.Applied);
+        for (int sent = 1; sent < _port.Sent.Count; sent++) _port.Respond(_port.Sent[sent].Attempt, CommandStatus.Applied);
         Assert.Equal(7, _port.Completed.Count);
     }
 
@@ -393,7 +393,7 @@ public sealed class SessionClientTests
     {
         Open();
         for (ulong id = 1; id <= 4; id++) Submit(id);
-        _port.Answer(_port.Sent[1].Attempt, CommandStatus.NoLeader);
+        _port.Respond(_port.Sent[1].Attempt, CommandStatus.NoLeader);
         _client.Stop(_port.Now);
         Assert.Equal(4, _port.Completed.Count);
         Assert.Contains((1UL, OperationOutcome.NoLeader), _port.Completed);
@@ -407,7 +407,7 @@ public sealed class SessionClientTests
     {
         Submit(0, _port.Now);
         Tick(TimeSpan.Zero);
-        _port.AnswerLast(CommandStatus.Applied);
+        _port.RespondToLast(CommandStatus.Applied);
         _port.Completed.Clear();
     }
 

@@ -84,7 +84,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new ClientLogin(82), ClientLogin.Encode("u", "p")),
         Sample.Of(new ClientTrace(new UInt128(upper: 2, lower: 1), 3, IsSampled: true)),
         Sample.Of(new ClientEntry(79, 44, 12, 3, -5), "value"u8.ToArray()),
-        Sample.Of(new ClientAnswer(81, ReadStatus.Ready), StoreCodecTests.Bytes(StoreCodecTests.Answer)),
+        Sample.Of(new ClientAnswer(81, ReadStatus.Ready), StoreCodecTests.Bytes(StoreCodecTests.SampleResponse)),
         Sample.Of(new ClientWatchHistory(82, new HistoryId(4, 5, 6))),
         Sample.Of(new ClientWatchBatch(82), StoreCodecTests.Bytes(StoreCodecTests.Batch)),
         Sample.Of(new ClientWatchEnd(82, WatchEnd.Compacted, 40), "text"u8.ToArray()),

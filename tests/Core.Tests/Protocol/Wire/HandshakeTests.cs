@@ -84,11 +84,11 @@ public sealed class HandshakeTests
     [MemberData(nameof(Table))]
     public void A_hello_gets_a_response_with_the_expected_status(string what, ClientHello hello, HandshakeStatus expected)
     {
-        ServerHello answer = HandshakePolicy.Answer(hello, Own);
-        Assert.True(expected == answer.Status, $"{what}: {answer.Status}");
-        Assert.Equal(expected == HandshakeStatus.Ok ? Math.Min(hello.VersionMax, Own.VersionMax) : 0, answer.Version);
-        Assert.Equal(Own.Node, answer.Node);
-        Assert.Equal(Own.ClusterId, answer.ClusterId);
+        ServerHello response = HandshakePolicy.Answer(hello, Own);
+        Assert.True(expected == response.Status, $"{what}: {response.Status}");
+        Assert.Equal(expected == HandshakeStatus.Ok ? Math.Min(hello.VersionMax, Own.VersionMax) : 0, response.Version);
+        Assert.Equal(Own.Node, response.Node);
+        Assert.Equal(Own.ClusterId, response.ClusterId);
     }
 
     [Fact]
@@ -160,10 +160,10 @@ public sealed class HandshakeTests
     {
         foreach (HandshakeStatus status in Enum.GetValues<HandshakeStatus>())
         {
-            ServerHello answer = Accepted with { Status = status, ClusterId = new string('é', 127) };
-            byte[] bytes = Bytes(answer);
+            ServerHello response = Accepted with { Status = status, ClusterId = new string('é', 127) };
+            byte[] bytes = Bytes(response);
             Assert.Equal(HelloStatus.Ok, Handshake.Parse(bytes, out ServerHello? parsed, out int length));
-            Assert.Equal(answer, parsed);
+            Assert.Equal(response, parsed);
             Assert.Equal(bytes.Length, length);
         }
     }
@@ -309,10 +309,10 @@ public sealed class HandshakeTests
     [Fact]
     public void An_invalid_hello_gets_a_BadHello_response()
     {
-        ServerHello answer = HandshakePolicy.AnswerInvalid(Own);
-        Assert.Equal(HandshakeStatus.BadHello, answer.Status);
-        Assert.Equal(HelloStatus.Ok, Handshake.Parse(Bytes(answer), out ServerHello? parsed, out int _));
-        Assert.Equal(answer, parsed);
+        ServerHello response = HandshakePolicy.AnswerInvalid(Own);
+        Assert.Equal(HandshakeStatus.BadHello, response.Status);
+        Assert.Equal(HelloStatus.Ok, Handshake.Parse(Bytes(response), out ServerHello? parsed, out int _));
+        Assert.Equal(response, parsed);
     }
 
     private static byte[] Bytes(ClientHello hello)

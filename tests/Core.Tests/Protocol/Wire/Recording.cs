@@ -73,7 +73,7 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
 
     public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value) => Take(message, value);
 
-    public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> answer) => Take(message, answer);
+    public bool OnQueryResponse(in ClientAnswer message, ReadOnlySpan<byte> response) => Take(message, response);
 
     public void OnWatchHistory(in ClientWatchHistory message) => Add(message);
 

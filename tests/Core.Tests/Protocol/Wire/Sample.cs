@@ -271,7 +271,7 @@ internal static class SampleGenerators
             from version in Number
             from value in Bytes
             select Sample.Of(new ClientEntry(id, revision, created, version, (long)~id), value),
-        [MessageKind.ClientAnswer] = from id in Id from status in Any<ReadStatus>() from answer in Bytes select Sample.Of(new ClientAnswer(id, status), answer),
+        [MessageKind.ClientAnswer] = from id in Id from status in Any<ReadStatus>() from response in Bytes select Sample.Of(new ClientAnswer(id, status), response),
         [MessageKind.ClientWatchHistory] = from id in Id from root in Id select Sample.Of(new ClientWatchHistory(id, new HistoryId(~id, root, ~root))),
         [MessageKind.ClientWatchBatch] = from id in Id from batch in Bytes select Sample.Of(new ClientWatchBatch(id), batch),
         [MessageKind.ClientWatchEnd] =

@@ -36,7 +36,7 @@ public sealed class StoreCodecTests
     internal static WatchBatch Batch =>
         new(44, [new KeyEvent(KeyEventType.Put, Stored), new KeyEvent(KeyEventType.Delete, new("key"u8.ToArray(), default, 44), Stored)]) { Offset = 2 };
 
-    internal static StoreResponse Answer => new(StoreStatus.Ok, 50, 44, 10)
+    internal static StoreResponse SampleResponse => new(StoreStatus.Ok, 50, 44, 10)
     {
         More = true,
         Reply = new StoreReply(StoreStatus.Ok, true, 50, 44, [1, 0]),
@@ -49,7 +49,7 @@ public sealed class StoreCodecTests
         if (value is StoreQuery query) return StoreCodec.Encode(query).ToArray();
         if (value is WatchRequest watch) return StoreCodec.Encode(watch).ToArray();
         var bytes = new ArrayBufferWriter<byte>();
-        if (value is StoreResponse answer) StoreCodec.Write(new FieldWriter(bytes), answer);
+        if (value is StoreResponse response) StoreCodec.Write(new FieldWriter(bytes), response);
         else StoreCodec.Write(new FieldWriter(bytes), (WatchBatch)value);
         return bytes.WrittenSpan.ToArray();
     }
@@ -90,7 +90,7 @@ public sealed class StoreCodecTests
         foreach (StoreQuery query in Queries) yield return (Bytes(query), bytes => StoreCodec.TryReadQuery(bytes));
         yield return (Bytes(new StoreQuery.Lease(1, null)), bytes => StoreCodec.TryReadQuery(bytes));
         yield return (Bytes(Watch), bytes => StoreCodec.TryReadWatch(bytes));
-        yield return (Bytes(Answer), bytes => StoreCodec.TryReadResponse(bytes));
+        yield return (Bytes(SampleResponse), bytes => StoreCodec.TryReadResponse(bytes));
         yield return (Bytes(Batch), bytes => StoreCodec.TryReadBatch(bytes));
     }
 }

@@ -209,7 +209,7 @@ public sealed class ServiceRightsTests
     private string Call(CallerMark caller, string message = nameof(Sign), string service = Book)
     {
         byte[] reply = Send(caller, new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: true).Encode(NamePrefix.Of(service)));
-        return ServiceReply.TryRead(reply) is { } answer ? JsonSerializer.Deserialize<string>(answer.Text)! : AccessRejection.In(reply).ToString();
+        return ServiceReply.TryRead(reply) is { } response ? JsonSerializer.Deserialize<string>(response.Text)! : AccessRejection.In(reply).ToString();
     }
 
     /// <summary>Applies a command on all replicas, and returns their common reply.</summary>

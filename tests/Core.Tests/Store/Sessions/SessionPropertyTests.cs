@@ -87,16 +87,16 @@ public sealed class SessionPropertyTests
         }
 
         Shuffle(ref random, copies);
-        var answers = new Dictionary<(int, ulong), byte[]>();
+        var responses = new Dictionary<(int, ulong), byte[]>();
         foreach ((int client, ulong sequence) in copies)
         {
             ulong acknowledged = 1;
-            while (acknowledged < sequence && answers.ContainsKey((client, acknowledged))) acknowledged++;
+            while (acknowledged < sequence && responses.ContainsKey((client, acknowledged))) acknowledged++;
             if (random.Chance(0.5)) acknowledged = 0;
             ApplyStatus status = driver.Send(sessions[client], sequence, [(byte)client, (byte)sequence], acknowledged);
-            if (status == ApplyStatus.Applied) Assert.True(answers.TryAdd((client, sequence), driver.Reply), "applied once");
-            else if (status == ApplyStatus.Duplicate) Assert.Equal(answers[(client, sequence)], driver.Reply);
-            else Assert.True(status == ApplyStatus.SequenceForgotten && answers.ContainsKey((client, sequence)), $"{status}");
+            if (status == ApplyStatus.Applied) Assert.True(responses.TryAdd((client, sequence), driver.Reply), "applied once");
+            else if (status == ApplyStatus.Duplicate) Assert.Equal(responses[(client, sequence)], driver.Reply);
+            else Assert.True(status == ApplyStatus.SequenceForgotten && responses.ContainsKey((client, sequence)), $"{status}");
         }
 
         Assert.Equal(Clients * Requests, machine.Applied.Count);

@@ -5,7 +5,7 @@ using DEngine.Hosting.Tests.Engine;
 namespace DEngine.Hosting.Tests.Calls;
 
 /// <summary>A call response that the leader holds is not discarded, whatever keeps it out of the log (U12).</summary>
-public sealed class AnswerTests
+public sealed class CallResponseTests
 {
     private const string Name = "shop";
 
@@ -121,11 +121,11 @@ public sealed class AnswerTests
     private static async Task<string?> ProblemAsync(EmbeddedEngine engine) => (await engine.GetStateMachineAsync(Name)).CallHandlers[0].Problem;
 
     /// <summary>Creates a handler with a single slot, so each waiting response must have released its slot.</summary>
-    private CallHandlers Cashier(Func<int, Receipt> answer) => new CallHandlers().Add<Charge, Receipt>((charge, _, _) =>
+    private CallHandlers Cashier(Func<int, Receipt> response) => new CallHandlers().Add<Charge, Receipt>((charge, _, _) =>
     {
         if (charge.Order == Unanswered) throw new IOException("The bank does not answer.");
         _charged.Enqueue(charge.Order);
-        return Task.FromResult(answer(charge.Order));
+        return Task.FromResult(response(charge.Order));
     }, new CallHandlerOptions { Concurrency = 1 });
 
     internal sealed record Order(int Id) : ICommand<bool>;

@@ -16,16 +16,16 @@ public sealed class OutageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Two_services_that_send_commands_to_each_other_recover_from_an_outage_while_callers_keep_both_full(bool answersByProposal)
+    public async Task Two_services_that_send_commands_to_each_other_recover_from_an_outage_while_callers_keep_both_full(bool respondsByProposal)
     {
         await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
-            StateMachines = { ["orders"] = () => answersByProposal ? new JsonDesk() : new Desk(), ["payments"] = () => new Desk() },
+            StateMachines = { ["orders"] = () => respondsByProposal ? new JsonDesk() : new Desk(), ["payments"] = () => new Desk() },
             Events =
             {
                 ["orders"] = HandledBy((asked, key, token) => Node.Service("payments").SendAsync(new Ask(asked.Id), key, token).AsTask()),
                 ["payments"] = HandledBy((asked, key, token) => _isDown ? throw new IOException() : asked.Id < 0 ? Task.CompletedTask
-                    : answersByProposal ? Node.StateMachine<JsonDesk>().ProposeAsync(0, token).AsTask() : Node.Service("orders").SendAsync(new Done(), key, token).AsTask()),
+                    : respondsByProposal ? Node.StateMachine<JsonDesk>().ProposeAsync(0, token).AsTask() : Node.Service("orders").SendAsync(new Done(), key, token).AsTask()),
             },
             RequestTimeout = Waiting.Limit,
         });
@@ -45,11 +45,11 @@ public sealed class OutageTests
         Assert.Equal(placed, DoneCount());
         await Waiting.UntilAsync(() => TryAsync(PlaceAsync));
 
-        int DoneCount() => answersByProposal ? Node.StateMachine<JsonDesk>().Local.State : Node.StateMachine<Desk>("orders").Local.State;
+        int DoneCount() => respondsByProposal ? Node.StateMachine<JsonDesk>().Local.State : Node.StateMachine<Desk>("orders").Local.State;
 
         async Task PlaceAsync()
         {
-            if (answersByProposal) await Node.StateMachine<JsonDesk>().ProposeAsync(placed + 1);
+            if (respondsByProposal) await Node.StateMachine<JsonDesk>().ProposeAsync(placed + 1);
             else await Node.Service("orders").SendAsync(new Ask(placed + 1));
             placed++;
         }

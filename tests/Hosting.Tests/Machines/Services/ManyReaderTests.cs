@@ -117,9 +117,9 @@ public sealed class ManyReaderTests
         {
             int count = read is ServiceRead.Events ? 1 : 0;
             lock (_gate) MostUnderWay = Math.Max(MostUnderWay, _underWay += count);
-            ServiceResponse answer = await _inner.ReadAsync(read, consistency, cancellationToken);
+            ServiceResponse response = await _inner.ReadAsync(read, consistency, cancellationToken);
             lock (_gate) _underWay -= count;
-            return answer;
+            return response;
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed class ArchiveReaderTests
         await Waiting.UntilAsync(() => place.Opened.Count >= Quick + parallel);
         Assert.Equal(order[..(Quick + parallel)].Select(static file => file.Name), place.Opened.Order(StringComparer.Ordinal));
 
-        place.Answers.Set();
+        place.MayRespond.Set();
         for (int i = Quick; i < order.Length - 1; i++) Assert.Equal([(byte)i], archive.Read(order[i].Name));
         Assert.Throws<FileNotFoundException>(() => archive.Open(order[^1].Name));
         Assert.Equal(order.Length, place.Opened.Count);
@@ -82,12 +82,12 @@ public sealed class ArchiveReaderTests
         }
     }
 
-    /// <summary>Each file contains its number, and the last is missing. All but the first few wait for <see cref="Answers"/>.</summary>
+    /// <summary>Each file contains its number, and the last is missing. All but the first few wait for <see cref="MayRespond"/>.</summary>
     private sealed class SlowPlace(List<string> files, int quick) : IArchive
     {
         public ConcurrentQueue<string> Opened { get; } = [];
 
-        public ManualResetEventSlim Answers { get; } = new();
+        public ManualResetEventSlim MayRespond { get; } = new();
 
         public string Location => "a slow place";
 
@@ -96,7 +96,7 @@ public sealed class ArchiveReaderTests
         public Stream Open(string name)
         {
             Opened.Enqueue(name);
-            if (files.IndexOf(name) >= quick) Answers.Wait();
+            if (files.IndexOf(name) >= quick) MayRespond.Wait();
             return name == files[^1] ? throw new FileNotFoundException() : new MemoryStream([(byte)files.IndexOf(name)]);
         }
 
@@ -104,6 +104,6 @@ public sealed class ArchiveReaderTests
 
         public void Delete(IReadOnlyList<string> names) => throw new NotSupportedException();
 
-        public void Dispose() => Answers.Set();
+        public void Dispose() => MayRespond.Set();
     }
 }

@@ -13,24 +13,24 @@ internal sealed class GatewayClient(string address) : IDisposable
 
     public static Task<EmbeddedTestCluster> StartClusterAsync(int nodes) => SteadyCluster.StartAsync(nodes, new EngineServices().WithEtcdApi());
 
-    public async Task<Answer> GetAsync(string path)
+    public async Task<CallResponse> GetAsync(string path)
     {
         using HttpResponseMessage response = await Http.GetAsync(new Uri(path, UriKind.Relative));
-        return await Answer.Of(response);
+        return await CallResponse.Of(response);
     }
 
-    public async Task<Answer> PostAsync(string path, string json = "")
+    public async Task<CallResponse> PostAsync(string path, string json = "")
     {
         using HttpResponseMessage response = await OpenAsync(path, json);
-        return await Answer.Of(response);
+        return await CallResponse.Of(response);
     }
 
     /// <summary>Makes a call that must succeed, and returns its response.</summary>
     public async Task<JsonElement> CallAsync(string path, string json = "")
     {
-        Answer answer = await PostAsync($"/v3/{path}", json);
-        Assert.True(answer.Code == 200, answer.Body);
-        return JsonSerializer.Deserialize<JsonElement>(answer.Body);
+        CallResponse response = await PostAsync($"/v3/{path}", json);
+        Assert.True(response.Code == 200, response.Body);
+        return JsonSerializer.Deserialize<JsonElement>(response.Body);
     }
 
     /// <summary>The text of a call's error.</summary>

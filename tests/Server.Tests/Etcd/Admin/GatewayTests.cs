@@ -21,10 +21,10 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     {
         long revision = await node.Engine.Client.PutAsync("foo", "bar");
 
-        Answer answer = await Gateway.PostAsync("/v3beta/kv/range", "{'key':'Zm9v','rangeEnd':'Zm9w','limit':'5','sort_target':3,'revision':null,'unknown':[1]}");
+        CallResponse response = await Gateway.PostAsync("/v3beta/kv/range", "{'key':'Zm9v','rangeEnd':'Zm9w','limit':'5','sort_target':3,'revision':null,'unknown':[1]}");
 
         Assert.EndsWith(
-            $"'kvs':[{{'key':'Zm9v','create_revision':'{revision}','mod_revision':'{revision}','version':'1','value':'YmFy'}}],'count':'1'}}", answer.Text(),
+            $"'kvs':[{{'key':'Zm9v','create_revision':'{revision}','mod_revision':'{revision}','version':'1','value':'YmFy'}}],'count':'1'}}", response.Text(),
             StringComparison.Ordinal);
     }
 
@@ -54,11 +54,11 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     [InlineData("maintenance/alarm", "{'action':'ACTIVATE','alarm':'NOSPACE'}", 501, 12, "cannot be activated")]
     public async Task An_error_has_its_text_where_old_and_new_clients_read_it(string path, string json, int status, int code, string text)
     {
-        Answer answer = await Gateway.PostAsync($"/v3/{path}", json);
+        CallResponse response = await Gateway.PostAsync($"/v3/{path}", json);
 
-        Assert.Equal((status, code), (answer.Code, answer.Field("code").GetInt32()));
-        Assert.Contains(text, answer.Field("error").GetString(), StringComparison.Ordinal);
-        Assert.Equal(answer.Field("error").GetString(), answer.Field("message").GetString());
+        Assert.Equal((status, code), (response.Code, response.Field("code").GetInt32()));
+        Assert.Contains(text, response.Field("error").GetString(), StringComparison.Ordinal);
+        Assert.Equal(response.Field("error").GetString(), response.Field("message").GetString());
     }
 
     [Fact]

@@ -62,8 +62,8 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     {
         foreach (Command? command in (Command?[])[null, new() { Insert = new() }, new() { Insert = new() { Key = Of("long"), TtlSecs = ulong.MaxValue } }])
         {
-            ClientResponse answer = await Client.HandleClientWriteAsync(new() { Command = command }, deadline: Deadline);
-            Assert.Equal((ErrorCode.InvalidRequest, true), (answer.Error, answer.Metadata.DebugMessage.Length > 0));
+            ClientResponse response = await Client.HandleClientWriteAsync(new() { Command = command }, deadline: Deadline);
+            Assert.Equal((ErrorCode.InvalidRequest, true), (response.Error, response.Metadata.DebugMessage.Length > 0));
         }
     }
 

@@ -140,8 +140,8 @@ public sealed class StartTests : IDisposable
         async Task<HttpStatusCode> PostAsync(string path, string json)
         {
             using StringContent body = new(json);
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"/v3/{path}", UriKind.Relative), body);
-            return answer.StatusCode;
+            using HttpResponseMessage response = await http.PostAsync(new Uri($"/v3/{path}", UriKind.Relative), body);
+            return response.StatusCode;
         }
     }
 

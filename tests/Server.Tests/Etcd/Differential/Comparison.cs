@@ -59,7 +59,7 @@ internal sealed class Comparison : IDisposable
         foreach (StreamPair pair in _streams) pair.Dispose();
     }
 
-    private static long RevisionOf(JsonObject answer) => Number((answer["result"] ?? answer)["header"]?["revision"]);
+    private static long RevisionOf(JsonObject response) => Number((response["result"] ?? response)["header"]?["revision"]);
 
     private static string Shorten(string text) => text.Length <= 2500 ? text : text[..2500] + " ...";
 
@@ -82,8 +82,8 @@ internal sealed class Comparison : IDisposable
     private async Task AskAsync(IMessage request)
     {
         IMessage translated = _revisions.ToOurs(TestedCluster.IsEtcd ? Differences.ForEtcd(request) : request);
-        JsonObject[] answers = await Task.WhenAll(_etcd.CallAsync(Differences.ForEtcd(request)), _ours.CallAsync(translated));
-        (JsonObject theirs, JsonObject ours) = (answers[0], answers[1]);
+        JsonObject[] responses = await Task.WhenAll(_etcd.CallAsync(Differences.ForEtcd(request)), _ours.CallAsync(translated));
+        (JsonObject theirs, JsonObject ours) = (responses[0], responses[1]);
         bool isDone = theirs["code"] is null;
         if (request is LeaseGrantRequest { ID: 0 } && isDone && ours["code"] is null)
         {

@@ -75,9 +75,9 @@ internal sealed class JsonConnection(string address) : Connection
     public override async Task<JsonObject> CallAsync(IMessage request)
     {
         using HttpResponseMessage response = await PostAsync(request, CancellationToken.None);
-        JsonObject answer = Parse(await response.Content.ReadAsStringAsync());
-        if (response.StatusCode != HttpStatusCode.OK) answer["http_status"] = (int)response.StatusCode;
-        return answer;
+        JsonObject reply = Parse(await response.Content.ReadAsStringAsync());
+        if (response.StatusCode != HttpStatusCode.OK) reply["http_status"] = (int)response.StatusCode;
+        return reply;
     }
 
     /// <summary>Sends only the first request, because etcd's gateway stops reading a body when it begins to respond.</summary>

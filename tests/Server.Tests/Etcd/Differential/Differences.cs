@@ -60,10 +60,10 @@ internal static class Differences
     }
 
     /// <summary>Changes etcd's response into the one that DEngine should return.</summary>
-    public static void Adjust(JsonObject answer)
+    public static void Adjust(JsonObject response)
     {
         // FailedPrecondition is 412, as in etcd 3.4. Later versions return 400.
-        if ((int?)answer["code"] == 9 && (int?)answer["http_status"] == 400) answer["http_status"] = 412;
+        if ((int?)response["code"] == 9 && (int?)response["http_status"] == 400) response["http_status"] = 412;
     }
 
     /// <summary>

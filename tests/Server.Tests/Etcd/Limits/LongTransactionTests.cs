@@ -42,8 +42,8 @@ public sealed class LongTransactionTests
 
             async Task PostAsync(string path, IEnumerable<object> success)
             {
-                using HttpResponseMessage answer = await http.PostAsJsonAsync(path, new { success });
-                answer.EnsureSuccessStatusCode();
+                using HttpResponseMessage reply = await http.PostAsJsonAsync(path, new { success });
+                reply.EnsureSuccessStatusCode();
             }
         }
         finally

@@ -9,7 +9,7 @@ using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
 namespace DEngine.Server.Tests.Etcd.Limits;
 
 /// <summary>Keys change and history is compacted while a response is being sent that has more entries than the node can keep in memory.</summary>
-public sealed class OvertakenAnswerTests : IAsyncLifetime
+public sealed class OvertakenResponseTests : IAsyncLifetime
 {
     private const int Keys = 40_000;
 

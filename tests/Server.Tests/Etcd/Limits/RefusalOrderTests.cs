@@ -61,9 +61,9 @@ public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<Secure
         http.DefaultRequestHeaders.Add("grpc-encoding", "gzip");
         using ByteArrayContent compressed = new([1, 0, 0, 0, 7, .. "no gzip"u8]) { Headers = { ContentType = new("application/grpc") } };
 
-        using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{node.Address}{path}"), compressed);
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{node.Address}{path}"), compressed);
 
-        Dictionary<string, string> fields = answer.Headers.Concat(answer.TrailingHeaders).ToDictionary(field => field.Key, field => field.Value.Single());
+        Dictionary<string, string> fields = response.Headers.Concat(response.TrailingHeaders).ToDictionary(field => field.Key, field => field.Value.Single());
         Assert.Equal(StatusCode.InvalidArgument, Enum.Parse<StatusCode>(fields["grpc-status"]));
         Assert.Contains("grpc-encoding", fields["grpc-message"], StringComparison.Ordinal);
     }

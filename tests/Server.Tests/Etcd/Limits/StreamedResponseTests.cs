@@ -79,12 +79,12 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         (range.SortTarget, range.SortOrder) = (Enum.Parse<SortTarget>(target), descends ? SortOrder.Descend : SortOrder.Ascend);
         (range.Limit, range.MinModRevision) = (limit, all.Min(static entry => entry.Revision) + 2);
 
-        RangeResponse answer = await _node.Keys.RangeAsync(range, deadline: Deadline);
+        RangeResponse response = await _node.Keys.RangeAsync(range, deadline: Deadline);
 
         IEnumerable<KeyValueEntry> passing = all.Where(entry => entry.Revision >= range.MinModRevision);
         IEnumerable<KeyValueEntry> sorted = descends ? passing.OrderByDescending(SortKey, StringComparer.Ordinal) : passing.OrderBy(SortKey, StringComparer.Ordinal);
-        Assert.Equal((limit > 0, 12_000), (answer.More, answer.Count));
-        Assert.Equal(sorted.Take(limit > 0 ? limit : all.Count).Select(DEngine.Etcd.Services.Keys.ResponseBuilder.KeyValueOf), answer.Kvs);
+        Assert.Equal((limit > 0, 12_000), (response.More, response.Count));
+        Assert.Equal(sorted.Take(limit > 0 ? limit : all.Count).Select(DEngine.Etcd.Services.Keys.ResponseBuilder.KeyValueOf), response.Kvs);
 
         string SortKey(KeyValueEntry entry) => range.SortTarget switch
         {
@@ -113,12 +113,12 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         };
         RangeResponse before = await _node.Keys.RangeAsync(all);
 
-        DEngine.Etcd.Rpc.TxnResponse answer = asJson ? await PostAsync("/v3/kv/txn", request) : await _node.Keys.TxnAsync(request);
+        DEngine.Etcd.Rpc.TxnResponse response = asJson ? await PostAsync("/v3/kv/txn", request) : await _node.Keys.TxnAsync(request);
 
-        Assert.Equal(before.Kvs[0], answer.Responses[0].ResponsePut.PrevKv);
-        Assert.Equal(["", ValueOf(1, 100_000), ValueOf(2, 100_000)], answer.Responses[1].ResponseTxn.Responses[0].ResponseRange.Kvs.Select(static entry => entry.Value.ToStringUtf8()));
-        Assert.Empty(answer.Responses[1].ResponseTxn.Responses[1].ResponseRange.Kvs);
-        Assert.Equal(before.Kvs.Skip(1), answer.Responses[2].ResponseDeleteRange.PrevKvs);
+        Assert.Equal(before.Kvs[0], response.Responses[0].ResponsePut.PrevKv);
+        Assert.Equal(["", ValueOf(1, 100_000), ValueOf(2, 100_000)], response.Responses[1].ResponseTxn.Responses[0].ResponseRange.Kvs.Select(static entry => entry.Value.ToStringUtf8()));
+        Assert.Empty(response.Responses[1].ResponseTxn.Responses[1].ResponseRange.Kvs);
+        Assert.Equal(before.Kvs.Skip(1), response.Responses[2].ResponseDeleteRange.PrevKvs);
     }
 
     [Fact]

@@ -36,8 +36,8 @@ public sealed class AlarmTests : IAsyncLifetime
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var put = new StringContent($$"""{"key":"{{Convert.ToBase64String(new byte[4000])}}"}""");
-        using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{_node.Engine.Options.Cluster.ListenAddress}/v3/kv/put"), put);
-        Assert.StartsWith(Cause, Assert.Single(answer.Headers.GetValues("DEngine-Detail")), StringComparison.Ordinal);
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{_node.Engine.Options.Cluster.ListenAddress}/v3/kv/put"), put);
+        Assert.StartsWith(Cause, Assert.Single(response.Headers.GetValues("DEngine-Detail")), StringComparison.Ordinal);
 
         await Processes.RealCluster.UntilAsync(async () => await AlarmsAsync() is [AlarmType.Nospace]);
         await _node.Engine.Client.DeleteAllAsync(KeyRange.Prefix("k"));

@@ -79,9 +79,9 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
         {
             range.MergeFrom(Prefix("sorted/"));
             (range.Revision, range.MinModRevision) = (all.Header.Revision, second);
-            RangeResponse answer = await node.Keys.RangeAsync(range);
-            Assert.Equal(inOrder.Take((int)Math.Min(range.Limit, passing.Length)), answer.Kvs);
-            Assert.Equal((range.Limit < 10_200, 10_300), (answer.More, answer.Count));
+            RangeResponse response = await node.Keys.RangeAsync(range);
+            Assert.Equal(inOrder.Take((int)Math.Min(range.Limit, passing.Length)), response.Kvs);
+            Assert.Equal((range.Limit < 10_200, 10_300), (response.More, response.Count));
         }
     }
 
@@ -93,6 +93,6 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
         using AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = node.Leases.LeaseKeepAlive(deadline: Deadline);
         foreach ((long id, _) in expected) await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
         await stream.RequestStream.CompleteAsync();
-        Assert.Equal(expected, await stream.ResponseStream.ReadAllAsync().Select(answer => (answer.ID, answer.TTL)).ToArrayAsync());
+        Assert.Equal(expected, await stream.ResponseStream.ReadAllAsync().Select(response => (response.ID, response.TTL)).ToArrayAsync());
     }
 }

@@ -15,7 +15,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         foreach (string key in new[] { "busy", "busy", "busy", "idle" }) await CreateAsync(stream, new() { Key = Utf8(key) });
         Task<long[]> writing = Task.WhenAll(Enumerable.Range(0, Puts).Select(_ => node.PutAsync("busy", "1")));
         List<WatchResponse> seen = [];
-        while (seen.Sum(answer => answer.Events.Count) < 3 * Puts)
+        while (seen.Sum(response => response.Events.Count) < 3 * Puts)
         {
             await stream.RequestStream.WriteAsync(new WatchRequest { ProgressRequest = new() });
             do seen.Add(await NextAsync(stream.ResponseStream));
@@ -23,9 +23,9 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
 
         long[] revisions = await writing;
-        foreach ((int at, WatchResponse progress) in seen.Index().Where(answer => answer.Item.WatchId == -1))
+        foreach ((int at, WatchResponse progress) in seen.Index().Where(response => response.Item.WatchId == -1))
         {
-            long[] before = [.. seen.Take(at).SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision).Order()];
+            long[] before = [.. seen.Take(at).SelectMany(response => response.Events).Select(change => change.Kv.ModRevision).Order()];
             Assert.Equal(revisions.Where(revision => revision <= progress.Header.Revision).Order().SelectMany(revision => Enumerable.Repeat(revision, 3)), before);
         }
     }
@@ -91,12 +91,12 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         if (isFromPast) await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, StartRevision = revisions[0] });
 
         List<WatchResponse> seen = [];
-        while (seen.Sum(answer => answer.Events.Count) < Revisions * puts.Length) seen.Add(await NextAsync(stream.ResponseStream));
+        while (seen.Sum(response => response.Events.Count) < Revisions * puts.Length) seen.Add(await NextAsync(stream.ResponseStream));
 
-        Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)), seen.SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision));
-        Assert.Contains(seen, answer => answer.Events.Count > puts.Length);
-        Assert.All(seen, answer =>
-            Assert.Equal((0, answer.Events[^1].Kv.ModRevision, true), (answer.Events.Count % puts.Length, answer.Header.Revision, answer.CalculateSize() <= 1 << 20)));
+        Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)), seen.SelectMany(response => response.Events).Select(change => change.Kv.ModRevision));
+        Assert.Contains(seen, response => response.Events.Count > puts.Length);
+        Assert.All(seen, response =>
+            Assert.Equal((0, response.Events[^1].Kv.ModRevision, true), (response.Events.Count % puts.Length, response.Header.Revision, response.CalculateSize() <= 1 << 20)));
 
         // The first write may still belong to the backlog.
         await node.PutAsync("joined/a", "caught up");
@@ -197,10 +197,10 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 5)]
-    public async Task A_large_revision_is_one_response_unless_the_client_asks_for_fragments(bool fragment, int answers)
+    public async Task A_large_revision_is_one_response_unless_the_client_asks_for_fragments(bool fragment, int responses)
     {
-        RangeRequest keys = Prefix($"large{answers}/");
-        for (int i = 0; i < 5; i++) await node.PutAsync($"large{answers}/{i}", new string('v', 1 << 20));
+        RangeRequest keys = Prefix($"large{responses}/");
+        for (int i = 0; i < 5; i++) await node.PutAsync($"large{responses}/{i}", new string('v', 1 << 20));
         using WatchCall stream = node.OpenStream();
         await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, PrevKv = true, Fragment = fragment });
         await node.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = keys.Key, RangeEnd = keys.RangeEnd });
@@ -208,7 +208,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         List<WatchResponse> seen = [];
         do seen.Add(await NextAsync(stream.ResponseStream));
         while (seen[^1].Fragment);
-        Assert.Equal((answers, 5), (seen.Count, seen.Sum(answer => answer.Events.Count)));
+        Assert.Equal((responses, 5), (seen.Count, seen.Sum(response => response.Events.Count)));
     }
 
     [Fact]

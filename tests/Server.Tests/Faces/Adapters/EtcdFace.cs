@@ -48,8 +48,8 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
 
     public async ValueTask<ConditionalResult> DeleteAsync(Bytes key, CancellationToken cancellationToken = default)
     {
-        DeleteRangeResponse answer = await CallAsync<DeleteRangeResponse>(("KV", "DeleteRange", "kv/deleterange"), new DeleteRangeRequest { Key = Of(key) });
-        return new ConditionalResult(answer.Deleted > 0, answer.Header.Revision);
+        DeleteRangeResponse response = await CallAsync<DeleteRangeResponse>(("KV", "DeleteRange", "kv/deleterange"), new DeleteRangeRequest { Key = Of(key) });
+        return new ConditionalResult(response.Deleted > 0, response.Header.Revision);
     }
 
     public async ValueTask<ConditionalResult> CompareAndSwapAsync(Bytes key, Bytes? expected, Bytes value, CancellationToken cancellationToken = default)
@@ -74,8 +74,8 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
 
     public async ValueTask<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
-        Rpc.TxnResponse answer = await CallAsync<Rpc.TxnResponse>(("KV", "Txn", "kv/txn"), Of(transaction, consistency));
-        return ResultOf(answer, answer.Header.Revision);
+        Rpc.TxnResponse response = await CallAsync<Rpc.TxnResponse>(("KV", "Txn", "kv/txn"), Of(transaction, consistency));
+        return ResultOf(response, response.Header.Revision);
     }
 
     /// <summary>Returns the requested revision, because etcd's response does not contain the oldest one.</summary>
@@ -91,18 +91,18 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
         WatchCreateRequest request = new() { Key = StartOf(keys), RangeEnd = EndOf(keys), StartRevision = options.FromRevision, PrevKv = options.WithPrevious };
         if (options.SkipPuts) request.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
         if (options.SkipDeletes) request.Filters.Add(WatchCreateRequest.Types.FilterType.Nodelete);
-        await using IAsyncEnumerator<WatchResponse> answers = wire
+        await using IAsyncEnumerator<WatchResponse> responses = wire
             .CallAsync<WatchResponse>(("Watch", "Watch", "watch"), new Rpc.WatchRequest { CreateRequest = request }, await LoginAsync(), cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (await TranslatedAsync(answers.MoveNextAsync()))
+        while (await TranslatedAsync(responses.MoveNextAsync()))
         {
-            WatchResponse answer = answers.Current;
-            if (answer.CompactRevision > 0) throw new RevisionCompactedException(answer.CompactRevision);
-            if (answer.Canceled) throw new InvalidRequestException(answer.CancelReason, CodeOfCancellation(answer.CancelReason));
-            if (answer.Events.Count == 0) yield return new WatchBatch(answer.Header.Revision, []);
-            else Assert.InRange(answer.Events[^1].Kv.ModRevision, 1, answer.Header.Revision);
+            WatchResponse response = responses.Current;
+            if (response.CompactRevision > 0) throw new RevisionCompactedException(response.CompactRevision);
+            if (response.Canceled) throw new InvalidRequestException(response.CancelReason, CodeOfCancellation(response.CancelReason));
+            if (response.Events.Count == 0) yield return new WatchBatch(response.Header.Revision, []);
+            else Assert.InRange(response.Events[^1].Kv.ModRevision, 1, response.Header.Revision);
 
             // A response of etcd's API may have several revisions.
-            foreach (var events in answer.Events.GroupBy(change => change.Kv.ModRevision))
+            foreach (var events in response.Events.GroupBy(change => change.Kv.ModRevision))
             {
                 yield return new WatchBatch(events.Key, [.. events.Select(change => new KeyEvent(
                     Enum.Parse<KeyEventType>(change.Type.ToString()), EntryOf(change.Kv), change.PrevKv is null ? null : EntryOf(change.PrevKv)))]);

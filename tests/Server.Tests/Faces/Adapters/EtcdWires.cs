@@ -44,9 +44,9 @@ internal sealed class GatewayWire(HttpWire http) : IEtcdWire
         await foreach ((_, string line) in http.SendAsync($"/v3/{route.Path}", JsonFormatter.Default.Format(request), token, cancellationToken))
         {
             // A stream wraps each response, and its error, in an outer object.
-            JsonNode answer = JsonNode.Parse(line)!;
-            if (answer["error"] is null) yield return JsonParser.Default.Parse<T>((answer["result"] ?? answer).ToJsonString());
-            else throw ErrorOf(answer["error"] as JsonObject ?? answer);
+            JsonNode response = JsonNode.Parse(line)!;
+            if (response["error"] is null) yield return JsonParser.Default.Parse<T>((response["result"] ?? response).ToJsonString());
+            else throw ErrorOf(response["error"] as JsonObject ?? response);
         }
     }
 

@@ -168,7 +168,7 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
         return fields;
     }
 
-    private static ConditionalResult ConditionalOf(JsonNode answer) => new((bool)answer["succeeded"]!, (long)answer["revision"]!);
+    private static ConditionalResult ConditionalOf(JsonNode response) => new((bool)response["succeeded"]!, (long)response["revision"]!);
 
     private static long IdOf(JsonNode? id) => long.Parse((string?)id ?? "0", System.Globalization.CultureInfo.InvariantCulture);
 
@@ -207,14 +207,14 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
     /// <summary>Parses a response, and throws if it is an error. The status is null for a message within a stream.</summary>
     private static JsonNode Parse(int? status, string json)
     {
-        JsonNode answer = JsonNode.Parse(json)!;
-        string? code = (string?)answer["error"];
+        JsonNode response = JsonNode.Parse(json)!;
+        string? code = (string?)response["error"];
         Assert.True(status is null || status == (code is null ? 200 : Statuses.GetValueOrDefault(code)), $"{status} {json[..Math.Min(json.Length, 500)]}");
         return code switch
         {
-            null => answer,
-            ErrorCodes.Compacted => throw new RevisionCompactedException((long)answer["compact_revision"]!),
-            _ => throw new InvalidRequestException((string)answer["message"]!, code),
+            null => response,
+            ErrorCodes.Compacted => throw new RevisionCompactedException((long)response["compact_revision"]!),
+            _ => throw new InvalidRequestException((string)response["message"]!, code),
         };
     }
 

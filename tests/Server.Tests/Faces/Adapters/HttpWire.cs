@@ -20,9 +20,9 @@ internal sealed class HttpWire(string address) : IDisposable
         using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
         if (body is not null) request.Content = new StringContent(body, Encoding.UTF8);
         if (authorization is not null) request.Headers.TryAddWithoutValidation("Authorization", authorization);
-        using HttpResponseMessage answer = await ReachAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
-        using StreamReader lines = new(await answer.Content.ReadAsStreamAsync(cancellationToken));
-        while (await ReachAsync(lines.ReadLineAsync(cancellationToken).AsTask()) is { } line) yield return ((int)answer.StatusCode, line);
+        using HttpResponseMessage response = await ReachAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
+        using StreamReader lines = new(await response.Content.ReadAsStreamAsync(cancellationToken));
+        while (await ReachAsync(lines.ReadLineAsync(cancellationToken).AsTask()) is { } line) yield return ((int)response.StatusCode, line);
     }
 
     public void Dispose() => _http.Dispose();

@@ -117,8 +117,8 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
         if (_container["readinessProbe"]?["httpGet"] is not { } probe) return true;
         try
         {
-            using HttpResponseMessage answer = await Prober.GetAsync(new Uri($"http://{Containers.AddressOf(Name)}:{_container.PortOf((string)probe["port"]!)}{probe["path"]}"));
-            return answer.IsSuccessStatusCode;
+            using HttpResponseMessage response = await Prober.GetAsync(new Uri($"http://{Containers.AddressOf(Name)}:{_container.PortOf((string)probe["port"]!)}{probe["path"]}"));
+            return response.IsSuccessStatusCode;
         }
         catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)
         {

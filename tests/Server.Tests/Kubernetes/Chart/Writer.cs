@@ -50,16 +50,16 @@ internal sealed class Writer : IDisposable
     {
         string key = Guid.NewGuid().ToString();
         using StringContent body = new($$"""{ "key": "{{key}}", "value": "kept" }""");
-        using HttpResponseMessage answer = await _http.PostAsync(new Uri("/put", UriKind.Relative), body);
-        answer.EnsureSuccessStatusCode();
+        using HttpResponseMessage response = await _http.PostAsync(new Uri("/put", UriKind.Relative), body);
+        response.EnsureSuccessStatusCode();
         _acknowledged.Enqueue(key);
     }
 
     public async Task BackUpAsync()
     {
         using StringContent body = new("{}");
-        using HttpResponseMessage answer = await _http.PostAsync(new Uri("/backup", UriKind.Relative), body);
-        answer.EnsureSuccessStatusCode();
+        using HttpResponseMessage response = await _http.PostAsync(new Uri("/backup", UriKind.Relative), body);
+        response.EnsureSuccessStatusCode();
     }
 
     public async Task AssertNothingIsLostAsync()

@@ -19,7 +19,7 @@ namespace DEngine.Server.Tests.Limits.BeyondHeap;
 /// <summary>A response may be larger than the heap, and no number of clients that have stopped reading harms the node or another client.</summary>
 [Collection(nameof(Flood))]
 [Trait("Size", "Long")]
-public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<LargePagedStore>, IDisposable
+public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<LargePagedStore>, IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
     {
@@ -44,20 +44,20 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
         RangeRequest range = GrpcNode.Prefix(Prefix);
         (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), limit);
 
-        RangeResponse answer = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
+        RangeResponse reply = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
 
-        Assert.Equal((limit < Keys, Keys), (answer.More, answer.Count));
-        AssertAreFirst(Math.Min(limit, Keys), answer.Kvs);
+        Assert.Equal((limit < Keys, Keys), (reply.More, reply.Count));
+        AssertAreFirst(Math.Min(limit, Keys), reply.Kvs);
     }
 
     [Fact]
     public async Task The_gateway_serves_a_range_that_is_larger_than_the_heap()
     {
         using HttpResponseMessage response = await SendAsync("/v3/kv/range", $"{{{RangeFields()}}}");
-        using JsonDocument answer = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync());
+        using JsonDocument reply = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync());
 
-        Assert.Equal($"{Keys}", answer.RootElement.GetProperty("count").GetString());
-        Assert.Equal(ValueOf(Keys - 1), Encoding.UTF8.GetString(answer.RootElement.GetProperty("kvs")[Keys - 1].GetProperty("value").GetBytesFromBase64()));
+        Assert.Equal($"{Keys}", reply.RootElement.GetProperty("count").GetString());
+        Assert.Equal(ValueOf(Keys - 1), Encoding.UTF8.GetString(reply.RootElement.GetProperty("kvs")[Keys - 1].GetProperty("value").GetBytesFromBase64()));
     }
 
     [Fact]

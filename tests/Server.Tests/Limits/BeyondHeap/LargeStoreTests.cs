@@ -67,11 +67,11 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
         (range.SortTarget, range.Limit) = (Enum.Parse<RangeRequest.Types.SortTarget>(order), 8);
         if (descends) range.SortOrder = RangeRequest.Types.SortOrder.Descend;
 
-        RangeResponse answer = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
+        RangeResponse response = await store.Client.RangeAsync(range, deadline: GrpcNode.Deadline);
 
-        Assert.Equal((true, Keys), (answer.More, answer.Count));
+        Assert.Equal((true, Keys), (response.More, response.Count));
         Assert.Equal(
             Enumerable.Range(0, 8).Select(i => descends ? Keys - 1 - i : i).Select(static number => (KeyOf(number), ValueOf(number))),
-            answer.Kvs.Select(static entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8())));
+            response.Kvs.Select(static entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8())));
     }
 }

@@ -165,8 +165,8 @@ public sealed class MissingPageTests
     /// <summary>Retries an admin request that the node rejects until every member has responded to that node.</summary>
     private static async Task<Session> UntilHeardAsync(string[] order)
     {
-        Session? answer = null;
-        await RealCluster.UntilAsync(async () => !(answer = await Session.Run(order)).Error.Contains("has not responded since", StringComparison.Ordinal));
-        return answer!;
+        Session? response = null;
+        await RealCluster.UntilAsync(async () => !(response = await Session.Run(order)).Error.Contains("has not responded since", StringComparison.Ordinal));
+        return response!;
     }
 }

@@ -42,7 +42,7 @@ internal enum Outcome
 /// </param>
 /// <param name="Revision">The revision that the call created or read. For the service, the number of ledger entries.</param>
 /// <param name="HasChanged">Whether the response reports that the call created that revision.</param>
-internal sealed record Answer(Outcome Outcome, string? Text, long Revision = 0, bool HasChanged = false);
+internal sealed record CallResponse(Outcome Outcome, string? Text, long Revision = 0, bool HasChanged = false);
 
 /// <summary>One request and its response.</summary>
 /// <param name="Number">A unique number, after which the call's values and lease are named.</param>
@@ -69,7 +69,7 @@ internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Nod
     /// <summary>The highest revision that a linearizable call had returned when this one began.</summary>
     public long Floor { get; set; }
 
-    public Answer Answer { get; set; } = new(Outcome.Unknown, null);
+    public CallResponse Response { get; set; } = new(Outcome.Unknown, null);
 
     public bool IsLinearizable => Kind is not (CallKind.PastRange or CallKind.EventualRange or CallKind.Watch);
 
@@ -79,6 +79,6 @@ internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Nod
             : Request is not null ? Texts.Of(Request)
             : Lease != 0 ? $"lease {Lease} of {Duration.TotalSeconds} s" : "";
         return $"call {Number}, {Began.TotalSeconds:0.000} to {Ended.TotalSeconds:0.000} s, {Kind} by {Face} at {(Node == 0 ? "any node" : $"node {Node}")}, "
-            + $"begun after revision {Floor}: {what} => {Answer.Outcome} at {Answer.Revision}";
+            + $"begun after revision {Floor}: {what} => {Response.Outcome} at {Response.Revision}";
     }
 }

@@ -37,17 +37,17 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
         }
     }
 
-    public void End(Call call, Answer answer)
+    public void End(Call call, CallResponse response)
     {
         lock (_gate)
         {
-            (call.Ended, call.Answer) = (Now, answer);
-            if (call.IsLinearizable) _floor = Math.Max(_floor, answer.Revision);
+            (call.Ended, call.Response) = (Now, response);
+            if (call.IsLinearizable) _floor = Math.Max(_floor, response.Revision);
             _underWay.Remove(call.Number);
             _ended.Add(call);
         }
 
-        file.WriteLine($"{call} {answer.Text}");
+        file.WriteLine($"{call} {response.Text}");
     }
 
     /// <summary>Several watches report each revision, and the first one counts.</summary>

@@ -15,8 +15,8 @@ internal sealed class LeaseJudge
     {
         if (call.Lease == 0) return;
         Lease lease = _leases[call.Lease] = _leases.GetValueOrDefault(call.Lease) ?? new Lease();
-        if (call.Kind == CallKind.Revoke && call.Answer.Outcome != Outcome.Refused && call.Began < lease.RevokedFrom) lease.RevokedFrom = call.Began;
-        if (call.Answer.Outcome != Outcome.Done) return;
+        if (call.Kind == CallKind.Revoke && call.Response.Outcome != Outcome.Refused && call.Began < lease.RevokedFrom) lease.RevokedFrom = call.Began;
+        if (call.Response.Outcome != Outcome.Done) return;
         if (call.Kind is CallKind.Grant or CallKind.Renew && call.Began + call.Duration > lease.LivesUntil) lease.LivesUntil = call.Began + call.Duration;
     }
 
@@ -25,11 +25,11 @@ internal sealed class LeaseJudge
     public void Judge(Call call, Model state)
     {
         Lease lease = _leases[call.Lease];
-        bool isDone = call.Answer.Outcome == Outcome.Done;
+        bool isDone = call.Response.Outcome == Outcome.Done;
         if (isDone && call.Began > lease.GoneAt) throw Returned(call, lease);
-        if (isDone ? call.Kind != CallKind.Revoke : call.Answer.Text != ErrorCodes.LeaseNotFound) return;
+        if (isDone ? call.Kind != CallKind.Revoke : call.Response.Text != ErrorCodes.LeaseNotFound) return;
         OnGone(lease, call.Ended, call);
-        if (state.Rows.FirstOrDefault(row => row.Lease == call.Lease) is { } row) throw new WrongAnswerException("a key outlives its lease", call, "no key", $"{row}");
+        if (state.Rows.FirstOrDefault(row => row.Lease == call.Lease) is { } row) throw new WrongResponseException("a key outlives its lease", call, "no key", $"{row}");
     }
 
     public void OnWrite(Call writer)
@@ -43,14 +43,14 @@ internal sealed class LeaseJudge
         OnGone(_leases[id], sighting.SeenAt, sighting);
     }
 
-    private static WrongAnswerException Returned(Call call, Lease lease) =>
+    private static WrongResponseException Returned(Call call, Lease lease) =>
         new("a lease has returned", call, $"{ErrorCodes.LeaseNotFound}, as at {lease.GoneAt.TotalSeconds:0.000} s", "the lease exists");
 
     private static void OnGone(Lease lease, TimeSpan at, object evidence)
     {
         if (at < lease.GoneAt) lease.GoneAt = at;
         if (at < lease.RevokedFrom && at + Rounding < lease.LivesUntil)
-            throw new WrongAnswerException("a lease has ended early", evidence, $"it lives until {lease.LivesUntil.TotalSeconds:0.000} s", $"gone at {at.TotalSeconds:0.000} s");
+            throw new WrongResponseException("a lease has ended early", evidence, $"it lives until {lease.LivesUntil.TotalSeconds:0.000} s", $"gone at {at.TotalSeconds:0.000} s");
     }
 
     private sealed class Lease

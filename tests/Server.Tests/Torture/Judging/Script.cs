@@ -18,7 +18,7 @@ internal sealed class Script
     public Tally Tally { get; } = new();
 
     /// <summary>Returns the violation that the checker finds, or null if there is none.</summary>
-    public static string? VerdictOf(Action judge) => Record.Exception(judge) is { } error ? Assert.IsType<WrongAnswerException>(error).What : null;
+    public static string? VerdictOf(Action judge) => Record.Exception(judge) is { } error ? Assert.IsType<WrongResponseException>(error).What : null;
 
     public static string? VerdictOnStore(Action<Script> play)
     {
@@ -30,12 +30,12 @@ internal sealed class Script
 
     public void Wait(double seconds) => _now += TimeSpan.FromSeconds(seconds);
 
-    public void Call(CallKind kind, Answer answer, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
+    public void Call(CallKind kind, CallResponse response, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
     {
         Call call = new(Calls.Count + 1, kind, Face.Native, 1) { Request = request, Lease = lease, Duration = TimeSpan.FromSeconds(seconds), Watch = watch };
         Calls.Add(call);
         _history.Begin(call);
-        _history.End(call, answer);
+        _history.End(call, response);
     }
 
     /// <summary>An acknowledged put, and its event.</summary>
@@ -51,8 +51,8 @@ internal sealed class Script
     public Row SendPut(string key, long revision, Outcome outcome, Row? over = null, long lease = 0)
     {
         Row row = new(key, NextValue, revision, over?.CreateRevision ?? revision, (over?.Version ?? 0) + 1, lease);
-        Answer answer = outcome == Outcome.Done ? new(outcome, "then[put []]", revision, HasChanged: true) : new(outcome, "an error");
-        Call(CallKind.Put, answer, Txn.Do(Txn.Put(key, row.Value, new PutOptions { Lease = lease })), lease);
+        CallResponse response = outcome == Outcome.Done ? new(outcome, "then[put []]", revision, HasChanged: true) : new(outcome, "an error");
+        Call(CallKind.Put, response, Txn.Do(Txn.Put(key, row.Value, new PutOptions { Lease = lease })), lease);
         return row;
     }
 

@@ -24,7 +24,7 @@ internal sealed class StoreJudge(History history, Tally tally)
     /// <summary>The model after the last revision that was checked.</summary>
     public Model State => _timeline.Now;
 
-    /// <exception cref="WrongAnswerException">Something that has been recorded is wrong.</exception>
+    /// <exception cref="WrongResponseException">Something that has been recorded is wrong.</exception>
     public void CatchUp()
     {
         (List<Call> calls, List<Sighting> sightings) = history.Take();
@@ -42,12 +42,12 @@ internal sealed class StoreJudge(History history, Tally tally)
     {
         CatchUp();
         while (_waiting.TryDequeue(out Call? call)) Judge(call, history.SeenThrough);
-        if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased) throw new WrongAnswerException("a lease never ends", leased, "no key with a lease", leased.Key);
+        if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased) throw new WrongResponseException("a lease never ends", leased, "no key with a lease", leased.Key);
     }
 
     private static void Compare(string what, object subject, string expected, string? actual)
     {
-        if (expected != actual) throw new WrongAnswerException(what, subject, expected, actual);
+        if (expected != actual) throw new WrongResponseException(what, subject, expected, actual);
     }
 
     private static string Show(IEnumerable<Change> changes) => Texts.List(changes.Select(change => change with { Previous = null }));
@@ -55,12 +55,12 @@ internal sealed class StoreJudge(History history, Tally tally)
     private void Admit(Call call)
     {
         _leases.Admit(call);
-        if (call.Answer.Outcome != Outcome.Done) tally.Add("calls without a result", call.Answer.Text!);
+        if (call.Response.Outcome != Outcome.Done) tally.Add("calls without a result", call.Response.Text!);
         else if (call.Kind == CallKind.Compact) tally.Add(Tally.Compactions);
-        if (call.Answer.Outcome != Outcome.Unknown) _waiting.Enqueue(call);
+        if (call.Response.Outcome != Outcome.Unknown) _waiting.Enqueue(call);
         else if (call.Request is { IsReadOnly: false }) _unknown.Add(call);
-        if (call.Answer.HasChanged && !_claims.TryAdd(call.Answer.Revision, call))
-            throw new WrongAnswerException("two writes have one revision", call, "a revision of its own", $"{_claims[call.Answer.Revision]}");
+        if (call.Response.HasChanged && !_claims.TryAdd(call.Response.Revision, call))
+            throw new WrongResponseException("two writes have one revision", call, "a revision of its own", $"{_claims[call.Response.Revision]}");
     }
 
     private void Skip(Sighting sighting)
@@ -70,7 +70,7 @@ internal sealed class StoreJudge(History history, Tally tally)
         {
             // Its key may have been written or deleted since, but it cannot be older.
             if (call is { Kind: CallKind.Put, Request.Success: [PutOperation put] } && listed.Find(Encoding.UTF8.GetString(put.Key.Span)) is { } row && row.Revision < revision)
-                throw new WrongAnswerException("an acknowledged write is lost", call, $"its key at revision {revision} or later", $"{row}");
+                throw new WrongResponseException("an acknowledged write is lost", call, $"its key at revision {revision} or later", $"{row}");
             _claims.Remove(revision);
             tally.Add(Tally.Unjudged, "answers");
         }
@@ -98,21 +98,21 @@ internal sealed class StoreJudge(History history, Tally tally)
 
     private void JudgeWrite(Call writer, Sighting sighting)
     {
-        if (sighting.Revision <= writer.Floor) throw new WrongAnswerException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
+        if (sighting.Revision <= writer.Floor) throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
         while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Judge(_waiting.Dequeue(), sighting.Revision - 1);
-        (string answer, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
-        if (writer.Answer is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, answer, text);
+        (string response, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
+        if (writer.Response is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, response, text);
         Compare("a write has wrong events", writer, Show(changes), Show(sighting.Changes));
         _leases.OnWrite(writer);
         _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
-        if (writer.Answer.HasChanged) tally.AddJudged(writer);
+        if (writer.Response.HasChanged) tally.AddJudged(writer);
     }
 
     private void JudgeEndOfLeases(Sighting sighting)
     {
         Change[] changes = [.. sighting.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
         if (!changes.All(change => change is { Now: null, Previous.Lease: not 0 }))
-            throw new WrongAnswerException("no call explains a revision", sighting, "a write that is neither refused nor applied before", Show(changes));
+            throw new WrongResponseException("no call explains a revision", sighting, "a write that is neither refused nor applied before", Show(changes));
         HashSet<long> ended = [.. changes.Select(change => change.Previous!.Lease)];
         Compare("a lease leaves keys behind", sighting, Texts.List(State.Rows.Where(row => ended.Contains(row.Lease)).Select(row => row.Key)),
             Texts.List(changes.Select(change => change.Key).Order(StringComparer.Ordinal)));
@@ -125,12 +125,12 @@ internal sealed class StoreJudge(History history, Tally tally)
     /// <param name="ceiling">The highest revision that it can have seen.</param>
     private void Judge(Call call, long ceiling)
     {
-        Answer answer = call.Answer;
-        if (answer.HasChanged && _claims.ContainsKey(answer.Revision))
-            throw new WrongAnswerException("an acknowledged write is lost", call, $"events at revision {answer.Revision}", "none");
-        if (answer.Revision > ceiling) throw new WrongAnswerException("an answer is from the future", call, $"revision {ceiling} at most", $"{answer.Revision}");
+        CallResponse response = call.Response;
+        if (response.HasChanged && _claims.ContainsKey(response.Revision))
+            throw new WrongResponseException("an acknowledged write is lost", call, $"events at revision {response.Revision}", "none");
+        if (response.Revision > ceiling) throw new WrongResponseException("an answer is from the future", call, $"revision {ceiling} at most", $"{response.Revision}");
         if (call.Lease != 0) _leases.Judge(call, State);
-        if (answer.HasChanged || answer.Outcome == Outcome.Refused || call.Kind == CallKind.Compact) return;
+        if (response.HasChanged || response.Outcome == Outcome.Refused || call.Kind == CallKind.Compact) return;
         bool isKnown = call.Kind switch
         {
             CallKind.Grant or CallKind.Renew or CallKind.Revoke => true,
@@ -146,10 +146,10 @@ internal sealed class StoreJudge(History history, Tally tally)
     /// <summary>Checks a read, or a write that reports that it changed nothing.</summary>
     private bool JudgeRead(Call call)
     {
-        long revision = call.Answer.Revision;
-        if (call.Answer.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments) return false;
-        if (moments.Count > 1) throw new WrongAnswerException("a read is stale", call, $"revision {moments[^1].Revision} at least", $"revision {revision}");
-        Compare("a read has a wrong answer", call, moments[0].State.Run(call.Request!, revision).Answer, call.Answer.Text);
+        long revision = call.Response.Revision;
+        if (call.Response.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments) return false;
+        if (moments.Count > 1) throw new WrongResponseException("a read is stale", call, $"revision {moments[^1].Revision} at least", $"revision {revision}");
+        Compare("a read has a wrong answer", call, moments[0].State.Run(call.Request!, revision).Answer, call.Response.Text);
         return true;
     }
 
@@ -157,15 +157,15 @@ internal sealed class StoreJudge(History history, Tally tally)
     private bool JudgeWithoutRevision(Call call, long ceiling, Func<Model, string> read)
     {
         if (_timeline.Between(call.Floor, ceiling) is not { } moments) return false;
-        IEnumerable<string> answers = moments.Select(moment => read(moment.State)).Distinct();
-        if (answers.Contains(call.Answer.Text)) return true;
-        throw new WrongAnswerException("a read is stale or wrong", call, string.Join(" or ", answers), call.Answer.Text);
+        IEnumerable<string> responses = moments.Select(moment => read(moment.State)).Distinct();
+        if (responses.Contains(call.Response.Text)) return true;
+        throw new WrongResponseException("a read is stale or wrong", call, string.Join(" or ", responses), call.Response.Text);
     }
 
     private bool JudgeBatch(Call call)
     {
         (KeyRange keys, KeyWatchOptions options, long after) = call.Watch;
-        if (_timeline.Between(after, call.Answer.Revision) is not { } moments) return false;
+        if (_timeline.Between(after, call.Response.Revision) is not { } moments) return false;
         string[] events =
         [
             .. from moment in moments.Skip(1)
@@ -173,7 +173,7 @@ internal sealed class StoreJudge(History history, Tally tally)
                where Model.Contains(keys, change.Key) && !(change.Now is null ? options.SkipDeletes : options.SkipPuts)
                select Texts.Event(moment.Revision, options.WithPrevious ? change : change with { Previous = null }),
         ];
-        Compare("a watch has wrong events", call, Texts.List(events), call.Answer.Text);
+        Compare("a watch has wrong events", call, Texts.List(events), call.Response.Text);
         return true;
     }
 }

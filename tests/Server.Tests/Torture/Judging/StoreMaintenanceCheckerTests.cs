@@ -5,7 +5,7 @@ public sealed class StoreMaintenanceCheckerTests
 {
     private const long Lease = 7;
 
-    private static readonly Answer Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
+    private static readonly CallResponse Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
 
     [Fact]
     public void Only_a_linearizable_range_has_to_be_current() => Judge("a read is stale", (script, isDoctored) =>

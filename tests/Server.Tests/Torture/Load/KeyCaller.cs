@@ -16,14 +16,14 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         }.SelectMany(choice => Enumerable.Repeat(choice.Kind, choice.Weight)),
     ];
 
-    private static readonly Answer Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
+    private static readonly CallResponse Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
 
     /// <summary>The last lease whose grant was acknowledged. It may have ended since.</summary>
     private Call? _grant;
 
     private IKeyValueClient Store => link.Store;
 
-    public Task<Answer> CallAsync()
+    public Task<CallResponse> CallAsync()
     {
         CallKind kind = Kinds[random.Next(Kinds.Length)];
         bool needsLease = kind is CallKind.LeasedPut or CallKind.Renew or CallKind.LeaseKeys or CallKind.Revoke;
@@ -52,7 +52,7 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         };
     }
 
-    public Task<Answer> PutAsync(string key)
+    public Task<CallResponse> PutAsync(string key)
     {
         Call call = NewCall(CallKind.Put);
         byte[] value = new Requests(random, call.Number, observer).ValueFor(key);
@@ -60,7 +60,7 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
     }
 
     /// <summary>Sends a linearizable read, which a node serves from its own copy.</summary>
-    public Task<Answer> RangeAsync(KeyRange keys) => RangeAsync(NewCall(CallKind.Range), keys, new());
+    public Task<CallResponse> RangeAsync(KeyRange keys) => RangeAsync(NewCall(CallKind.Range), keys, new());
 
     private static ReadOnlyMemory<byte> Utf8(string key) => System.Text.Encoding.UTF8.GetBytes(key);
 
@@ -69,22 +69,22 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
 
     private Call NewCall(CallKind kind) => new(history.NextNumber(), kind, link.Face, link.Node);
 
-    private Task<Answer> GetAsync(Call call, string key, ReadConsistency consistency) => RecordAsync(call, Txn.Do(Txn.Get(key)), async () =>
+    private Task<CallResponse> GetAsync(Call call, string key, ReadConsistency consistency) => RecordAsync(call, Txn.Do(Txn.Get(key)), async () =>
         await Store.GetAsync(Utf8(key), consistency) is { } entry ? new(true, entry.Revision, [new(TxnResponseKind.Get, [entry])]) : new(true, 0, [new(TxnResponseKind.Get, [])]));
 
-    private Task<Answer> RangeAsync(Call call, KeyRange keys, RangeOptions options) => RecordAsync(call, Txn.Do(Txn.Get(keys, options)), async () =>
+    private Task<CallResponse> RangeAsync(Call call, KeyRange keys, RangeOptions options) => RecordAsync(call, Txn.Do(Txn.Get(keys, options)), async () =>
     {
         RangeResult page = await Store.GetRangeAsync(keys, options);
         return new(true, options.Revision > 0 ? options.Revision : page.Revision, [new(TxnResponseKind.Get, page.Entries) { More = page.More, Count = page.Count }]);
     });
 
-    private Task<Answer> DeleteAsync(Call call, string key) => RecordAsync(call, Txn.Do(Txn.Delete(key)), async () =>
+    private Task<CallResponse> DeleteAsync(Call call, string key) => RecordAsync(call, Txn.Do(Txn.Delete(key)), async () =>
     {
         ConditionalResult result = await Store.DeleteAsync(Utf8(key));
         return new(true, result.Revision, [new(TxnResponseKind.Delete, []) { Deleted = result.Succeeded ? 1 : 0 }]);
     });
 
-    private Task<Answer> SwapAsync(Call call, string key, Requests draw)
+    private Task<CallResponse> SwapAsync(Call call, string key, Requests draw)
     {
         (ReadOnlyMemory<byte>? expected, byte[] value) = (observer.Recent(key)?.Value, draw.ValueFor(key));
         return RecordAsync(call, Txn.If(expected is { } known ? Txn.Value(key).Is(known) : Txn.Absent(key)).Then(Txn.Put(key, value)), async () =>
@@ -94,28 +94,28 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         });
     }
 
-    private Task<Answer> CommitAsync(Call call, Txn request, ReadConsistency? consistency = null) =>
+    private Task<CallResponse> CommitAsync(Call call, Txn request, ReadConsistency? consistency = null) =>
         RecordAsync(call, request, async () => await Store.CommitAsync(request, consistency));
 
-    private async Task<Answer> GrantAsync(Call call)
+    private async Task<CallResponse> GrantAsync(Call call)
     {
-        Answer answer = await RecordAsync(call, async () => Done with { Text = $"{(await Store.GrantLeaseAsync(call.Duration, call.Lease)).Id}" });
-        if (answer.Outcome == Outcome.Done) _grant = call;
-        return answer;
+        CallResponse response = await RecordAsync(call, async () => Done with { Text = $"{(await Store.GrantLeaseAsync(call.Duration, call.Lease)).Id}" });
+        if (response.Outcome == Outcome.Done) _grant = call;
+        return response;
     }
 
-    private Task<Answer> RecordAsync(Call call, Txn request, Func<Task<TxnResult>> send) => RecordAsync(call with { Request = request }, async () =>
+    private Task<CallResponse> RecordAsync(Call call, Txn request, Func<Task<TxnResult>> send) => RecordAsync(call with { Request = request }, async () =>
     {
         TxnResult result = await send();
-        return new Answer(Outcome.Done, result.AreValuesUnavailable ? null : Texts.Of(request, result), result.Revision, HasChanged(result));
+        return new CallResponse(Outcome.Done, result.AreValuesUnavailable ? null : Texts.Of(request, result), result.Revision, HasChanged(result));
     });
 
-    private async Task<Answer> RecordAsync(Call call, Func<Task<Answer>> send)
+    private async Task<CallResponse> RecordAsync(Call call, Func<Task<CallResponse>> send)
     {
         history.Begin(call);
-        Answer answer = await link.AskAsync(call, send);
-        history.End(call, answer);
-        if (answer == NoLease && random.Next(2) == 0) _grant = null;
-        return answer;
+        CallResponse response = await link.AskAsync(call, send);
+        history.End(call, response);
+        if (response == NoLease && random.Next(2) == 0) _grant = null;
+        return response;
     }
 }

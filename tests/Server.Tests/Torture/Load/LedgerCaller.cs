@@ -11,9 +11,9 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
     /// <summary>The cluster's date may be ahead of this machine's clock by a part of this.</summary>
     private static readonly TimeSpan DateError = TimeSpan.FromMilliseconds(250);
 
-    public Task<Answer> CallAsync() => random.Next(3) == 0 ? QueryAsync() : EnterAsync();
+    public Task<CallResponse> CallAsync() => random.Next(3) == 0 ? QueryAsync() : EnterAsync();
 
-    public async Task<Answer> QueryAsync()
+    public async Task<CallResponse> QueryAsync()
     {
         Call call = Begin(CallKind.Query, TimeSpan.Zero);
         Ledger.ReadHead query = new();
@@ -21,30 +21,30 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
     }
 
     /// <summary>Sends a command. Over the native client, one with an unknown outcome is retried under its idempotency key.</summary>
-    public async Task<Answer> EnterAsync()
+    public async Task<CallResponse> EnterAsync()
     {
         int delayMs = random.Next(4) == 0 ? random.Next(1, 3000) : 0;
         Call call = Begin(CallKind.Command, TimeSpan.FromMilliseconds(delayMs));
         Ledger.Enter command = new(call.Number, delayMs, DateTimeOffset.UtcNow + call.Duration + DateError);
-        Answer answer = await SendAsync();
-        if (answer.Outcome == Outcome.Unknown && link.Wire is DEngineClient && await SendAsync() is { Outcome: Outcome.Done } repeat) answer = repeat;
-        return End(call, answer);
+        CallResponse response = await SendAsync();
+        if (response.Outcome == Outcome.Unknown && link.Wire is DEngineClient && await SendAsync() is { Outcome: Outcome.Done } repeat) response = repeat;
+        return End(call, response);
 
-        Task<Answer> SendAsync() => AskAsync(call, command, service => service.SendAsync(command, $"{call.Number}"));
+        Task<CallResponse> SendAsync() => AskAsync(call, command, service => service.SendAsync(command, $"{call.Number}"));
     }
 
     private static async Task<Ledger.Head> PostAsync(HttpWire http, object message)
     {
         string path = $"/machines/{Ledger.ServiceName}/{message.GetType().Name}";
         (int status, string line) = await http.SendAsync(path, JsonSerializer.Serialize(message), null, CancellationToken.None).SingleAsync();
-        JsonNode answer = JsonNode.Parse(line)!;
-        return status == 200 ? answer.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)! : throw new InvalidRequestException(line, (string)answer["error"]!);
+        JsonNode response = JsonNode.Parse(line)!;
+        return status == 200 ? response.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)! : throw new InvalidRequestException(line, (string)response["error"]!);
     }
 
-    private Task<Answer> AskAsync(Call call, object message, Func<IServiceClient, ValueTask<Ledger.Head>> sendNatively) => link.AskAsync(call, async () =>
+    private Task<CallResponse> AskAsync(Call call, object message, Func<IServiceClient, ValueTask<Ledger.Head>> sendNatively) => link.AskAsync(call, async () =>
     {
         Ledger.Head head = link.Wire is DEngineClient native ? await sendNatively(native.Service(Ledger.ServiceName)) : await PostAsync((HttpWire)link.Wire, message);
-        return new Answer(Outcome.Done, $"{head}", head.Count);
+        return new CallResponse(Outcome.Done, $"{head}", head.Count);
     });
 
     private Call Begin(CallKind kind, TimeSpan delay)
@@ -54,9 +54,9 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
         return call;
     }
 
-    private Answer End(Call call, Answer answer)
+    private CallResponse End(Call call, CallResponse response)
     {
-        history.End(call, answer);
-        return answer;
+        history.End(call, response);
+        return response;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LedgerReader(History history)
                     after = next.Position;
                 }
             }
-            catch (Exception error) when (Link.AnswerOf(error) is not null)
+            catch (Exception error) when (Link.ResponseOf(error) is not null)
             {
                 await Task.Delay(200, stop);
             }

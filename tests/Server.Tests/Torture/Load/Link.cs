@@ -42,7 +42,7 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
     };
 
     /// <summary>Maps an error to the outcome of its call, or to null if no fault of the run explains that error.</summary>
-    public static Answer? AnswerOf(Exception error) => error switch
+    public static CallResponse? ResponseOf(Exception error) => error switch
     {
         DEngineException { Code: var code } when Rejections.Contains(code) => new(Outcome.Refused, code),
 
@@ -55,8 +55,8 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
         _ => null,
     };
 
-    /// <exception cref="WrongAnswerException">The call failed with an error that it should never get.</exception>
-    public async Task<Answer> AskAsync(Call call, Func<Task<Answer>> send)
+    /// <exception cref="WrongResponseException">The call failed with an error that it should never get.</exception>
+    public async Task<CallResponse> AskAsync(Call call, Func<Task<CallResponse>> send)
     {
         try
         {
@@ -64,10 +64,10 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
         }
         catch (Exception error)
         {
-            Answer answer = AnswerOf(error)
-                ?? throw new WrongAnswerException("a call has an unexpected error", call, "an answer or a refusal", $"{(error as DEngineException)?.Code} {error}");
-            if (answer.Text is Cases.Unreachable or "no answer") Reset();
-            return answer;
+            CallResponse response = ResponseOf(error)
+                ?? throw new WrongResponseException("a call has an unexpected error", call, "an answer or a refusal", $"{(error as DEngineException)?.Code} {error}");
+            if (response.Text is Cases.Unreachable or "no answer") Reset();
+            return response;
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class Observer(History history)
             {
                 await FollowAsync(link.Store, stop);
             }
-            catch (Exception error) when (Link.AnswerOf(error) is not null)
+            catch (Exception error) when (Link.ResponseOf(error) is not null)
             {
                 await Task.Delay(200, stop);
             }

@@ -31,11 +31,11 @@ internal sealed class Watcher(History history, Observer observer, Random random)
             {
                 Call call = new(history.NextNumber(), CallKind.Watch, link.Face, link.Node) { Watch = (keys, options, after) };
                 history.Begin(call);
-                history.End(call, new Answer(Outcome.Done, Texts.List(batch.Events.Select(change => Texts.Event(batch.Revision, Change.Of(change)))), batch.Revision));
+                history.End(call, new CallResponse(Outcome.Done, Texts.List(batch.Events.Select(change => Texts.Event(batch.Revision, Change.Of(change)))), batch.Revision));
                 after = Math.Max(after, batch.Revision);
             }
         }
-        catch (Exception error) when (Link.AnswerOf(error) is not null
+        catch (Exception error) when (Link.ResponseOf(error) is not null
             || (enough.IsCancellationRequested && error is OperationCanceledException or RpcException or DEngineException))
         {
             await Task.Delay(200, CancellationToken.None);

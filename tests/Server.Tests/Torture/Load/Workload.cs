@@ -70,7 +70,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
         using (link) await work(link);
     });
 
-    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<Answer>> call, double paceSeconds, CancellationToken stop) => With(link, async _ =>
+    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<CallResponse>> call, double paceSeconds, CancellationToken stop) => With(link, async _ =>
     {
         while (!stop.IsCancellationRequested)
         {

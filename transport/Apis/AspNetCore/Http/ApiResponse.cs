@@ -83,10 +83,10 @@ internal static class ApiResponse
         json.Flush();
         buffer.Write("\n"u8);
 
-        ReadOnlyMemory<byte> answer = buffer.WrittenMemory;
+        ReadOnlyMemory<byte> response = buffer.WrittenMemory;
         if (buffer.Capacity > KeptBufferBytesMax)
             (_threadBuffer, _threadWriter) = (null, null);
-        return Send(context, status, Json, answer);
+        return Send(context, status, Json, response);
     }
 
     private static Task Send(HttpContext context, int status, string contentType, ReadOnlyMemory<byte> body)

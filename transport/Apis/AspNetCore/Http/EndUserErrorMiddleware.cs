@@ -11,10 +11,10 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         }
         catch (DEngineException error) when (!context.Response.HasStarted)
         {
-            ApiError answer = AnswerTo(error);
-            LogLevel level = answer.Status == StatusCodes.Status500InternalServerError ? LogLevel.Error : error is InvalidRequestException { IsConfidential: false } ? LogLevel.Information : LogLevel.Warning;
-            LogAnswered(logger, level, error, context.Request.Method, context.Request.Path.ToUriComponent(), answer.Status);
-            await ApiResponse.WriteErrorAsync(context, answer).ConfigureAwait(false);
+            ApiError response = ToApiError(error);
+            LogLevel level = response.Status == StatusCodes.Status500InternalServerError ? LogLevel.Error : error is InvalidRequestException { IsConfidential: false } ? LogLevel.Information : LogLevel.Warning;
+            LogAnswered(logger, level, error, context.Request.Method, context.Request.Path.ToUriComponent(), response.Status);
+            await ApiResponse.WriteErrorAsync(context, response).ConfigureAwait(false);
         }
     }
 
@@ -30,7 +30,7 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
     [LoggerMessage(EventId = 620, Message = "{Method} {Path} failed with status {Status}")]
     private static partial void LogAnswered(ILogger logger, LogLevel level, Exception exception, string method, string path, int status);
 
-    private ApiError AnswerTo(DEngineException error)
+    private ApiError ToApiError(DEngineException error)
     {
         ApiError whole = ApiError.From(error);
 

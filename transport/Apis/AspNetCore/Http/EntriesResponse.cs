@@ -24,34 +24,34 @@ internal static class EntriesResponse
         }
 
         // Escaping may make the JSON six times as long as the memory reserved for the entry, so it is written only as fast as the client reads it.
-        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
-        if (!answer.Begin(bytes: 0))
+        using JsonResponseWriter response = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        if (!response.Begin(bytes: 0))
             return;
-        await answer.WriteFieldsAsync(entry).ConfigureAwait(false);
-        await answer.EndAsync().ConfigureAwait(false);
+        await response.WriteFieldsAsync(entry).ConfigureAwait(false);
+        await response.EndAsync().ConfigureAwait(false);
     }
 
     /// <summary>Writes the response of <c>/get</c> for an entry that has not been read from the store yet.</summary>
     public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, HttpRequestLimits limits)
     {
-        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
-        if (!answer.Begin(bytes: 0, opensObject: false))
+        using JsonResponseWriter response = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        if (!response.Begin(bytes: 0, opensObject: false))
             return;
-        await answer.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
-        await answer.EndAsync(closesObject: false).ConfigureAwait(false);
+        await response.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
+        await response.EndAsync(closesObject: false).ConfigureAwait(false);
     }
 
     /// <summary>Writes the response of <c>/scan</c>.</summary>
     public static async Task WriteAsync(HttpContext context, RangeResult page, ResponseScope scope, bool withValues, bool wantsBase64, HttpRequestLimits limits)
     {
-        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
-        if (!answer.Begin(bytes: 0))
+        using JsonResponseWriter response = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        if (!response.Begin(bytes: 0))
             return;
-        await answer.WriteEntriesAsync("entries", page.Entries, page.Unread, scope, withValues).ConfigureAwait(false);
-        answer.Json.WriteNumber("revision"u8, page.Revision);
-        answer.Json.WriteBoolean("more"u8, page.More);
+        await response.WriteEntriesAsync("entries", page.Entries, page.Unread, scope, withValues).ConfigureAwait(false);
+        response.Json.WriteNumber("revision"u8, page.Revision);
+        response.Json.WriteBoolean("more"u8, page.More);
         if (page.Count is { } count)
-            answer.Json.WriteNumber("count"u8, count);
-        await answer.EndAsync().ConfigureAwait(false);
+            response.Json.WriteNumber("count"u8, count);
+        await response.EndAsync().ConfigureAwait(false);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LastAnswersTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LastResponsesTimeout = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
     private readonly ConnectionDrain _farewell;
@@ -49,7 +49,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Stops the server, and aborts the connections that remain after a short wait.</summary>
     public async ValueTask DisposeAsync()
     {
-        _cut.CancelAfter(LastAnswersTime);
+        _cut.CancelAfter(LastResponsesTimeout);
         await Stopping.ConfigureAwait(false);
         _kestrel.Dispose();
         _cut.Dispose();

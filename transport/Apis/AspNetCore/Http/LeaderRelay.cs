@@ -29,10 +29,10 @@ internal static class LeaderRelay
             using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, context.Request.Path)) { Content = body };
             Callers.PassOn(context, request);
-            using HttpResponseMessage answer = await NodeCalls.Of(view).SendAsync(request, context.RequestAborted).ConfigureAwait(false);
-            context.Response.StatusCode = (int)answer.StatusCode;
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, context.RequestAborted).ConfigureAwait(false);
+            context.Response.StatusCode = (int)response.StatusCode;
             context.Response.ContentType = ApiResponse.Json;
-            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+            await response.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
             return true;
         }
         catch (HttpRequestException error) when (error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)

@@ -55,13 +55,13 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
             Callers.PassOn(context, request);
-            using HttpResponseMessage answer = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
-            if (answer.StatusCode != HttpStatusCode.OK) return null;
-            byte[] body = await answer.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
+            if (response.StatusCode != HttpStatusCode.OK) return null;
+            byte[] body = await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
             JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
             return lists.ValueKind == JsonValueKind.Object ? lists : null;
         }
-        catch (Exception unanswered) when (unanswered is HttpRequestException or OperationCanceledException or JsonException)
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or JsonException)
         {
             return null;
         }

@@ -10,18 +10,18 @@ namespace DEngine.Server.Http;
 internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, HttpRequestLimits limits)
 {
     private readonly bool _hasValues = !outcome.AreValuesUnavailable;
-    private JsonResponseWriter _answer = null!;
+    private JsonResponseWriter _writer = null!;
 
-    private Utf8JsonWriter Json => _answer.Json;
+    private Utf8JsonWriter Json => _writer.Json;
 
     public async Task WriteAsync(HttpContext context, TxnRequest request)
     {
-        using JsonResponseWriter answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
-        _ = answer.Begin(bytes: 0);
+        using JsonResponseWriter response = _writer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
+        _ = response.Begin(bytes: 0);
         if (!_hasValues)
             Json.WriteBoolean("values_unavailable"u8, true);
         await WriteResultAsync(request.Transaction, outcome).ConfigureAwait(false);
-        await answer.EndAsync().ConfigureAwait(false);
+        await response.EndAsync().ConfigureAwait(false);
     }
 
     private async ValueTask WriteResultAsync(Txn transaction, TxnResult result)
@@ -57,12 +57,12 @@ internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, 
         {
             // The JSON writer would not put a comma after this value, which is safe because it is the last property of its object.
             Json.WritePropertyName("previous"u8);
-            await _answer.WriteItemsAsync(stored, limits.Room).ConfigureAwait(false);
+            await _writer.WriteItemsAsync(stored, limits.Room).ConfigureAwait(false);
         }
         else if (put.Options.WithPrevious && _hasValues && response.Entry is { } previous)
         {
             Json.WritePropertyName("previous"u8);
-            await _answer.WriteEntryAsync(previous).ConfigureAwait(false);
+            await _writer.WriteEntryAsync(previous).ConfigureAwait(false);
         }
         else if (put.Options.WithPrevious && !_hasValues)
         {
@@ -100,7 +100,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, 
             return;
         }
 
-        await _answer.WriteEntriesAsync(name, response.Entries, response.Unread, scope, withValues).ConfigureAwait(false);
+        await _writer.WriteEntriesAsync(name, response.Entries, response.Unread, scope, withValues).ConfigureAwait(false);
         if (response.More)
             Json.WriteBoolean("more"u8, true);
     }

@@ -12,15 +12,15 @@ namespace DEngine.Server.Http;
 internal sealed class UnreadBodies
 {
     private readonly int _drainingMax;
-    private readonly Func<object, Task> _onAnswer;
+    private readonly Func<object, Task> _onResponse;
     private int _draining;
 
-    public UnreadBodies(int drainingMax) => (_drainingMax, _onAnswer) = (drainingMax, context => OnAnswer((HttpContext)context));
+    public UnreadBodies(int drainingMax) => (_drainingMax, _onResponse) = (drainingMax, context => OnResponse((HttpContext)context));
 
     public void OnRequest(HttpContext context)
     {
         if (IsUnread(context))
-            context.Response.OnStarting(_onAnswer, context);
+            context.Response.OnStarting(_onResponse, context);
     }
 
     public async Task AfterResponseAsync(HttpContext context)
@@ -61,7 +61,7 @@ internal sealed class UnreadBodies
     /// <summary>
     /// Decides whether to drain the body, before the headers are sent. A connection that will be closed announces that, and so receives no further request.
     /// </summary>
-    private Task OnAnswer(HttpContext context)
+    private Task OnResponse(HttpContext context)
     {
         if (!IsUnread(context))
             return Task.CompletedTask;

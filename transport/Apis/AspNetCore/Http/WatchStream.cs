@@ -16,7 +16,7 @@ internal sealed class WatchStream(
 {
     public const string ContentType = "text/event-stream";
 
-    private readonly JsonResponseWriter _answer = new(context, wantsBase64, limits.Memory, cancellationToken);
+    private readonly JsonResponseWriter _writer = new(context, wantsBase64, limits.Memory, cancellationToken);
     private readonly EntryJson _format = new(wantsBase64) { AreEvents = true };
 
     /// <summary>
@@ -28,9 +28,9 @@ internal sealed class WatchStream(
     /// <summary>Whether each revision with changes includes its time.</summary>
     public bool WithTimes { get; init; }
 
-    private Utf8JsonWriter Json => _answer.Json;
+    private Utf8JsonWriter Json => _writer.Json;
 
-    public void Dispose() => _answer.Dispose();
+    public void Dispose() => _writer.Dispose();
 
     public async Task RunAsync(KeyRange keys, KeyWatchOptions options)
     {
@@ -41,11 +41,11 @@ internal sealed class WatchStream(
         catch (Exception e) when (e is DEngineException or OperationCanceledException or ObjectDisposedException
             && context.Response.HasStarted && !_isInsideEvent && !context.RequestAborted.IsCancellationRequested)
         {
-            _answer.WriteText("event: error\ndata: "u8);
+            _writer.WriteText("event: error\ndata: "u8);
             Json.WriteStartObject();
             ApiResponse.WriteError(Json, ApiError.From(e));
             Json.WriteEndObject();
-            _answer.WriteText("\n\n"u8);
+            _writer.WriteText("\n\n"u8);
         }
     }
 
@@ -58,10 +58,10 @@ internal sealed class WatchStream(
 
             // A progress event must not name a revision that the node has not reached, because a client would resume from it as if it had seen that revision.
             if (batch.Revision < options.FromRevision && batch.Revision > metrics.AppliedIndex)
-                _answer.WriteText(": waiting for the first revision\n\n"u8);
+                _writer.WriteText(": waiting for the first revision\n\n"u8);
             else
                 await WriteAsync(batch).ConfigureAwait(false);
-            await _answer.SendAsync().ConfigureAwait(false);
+            await _writer.SendAsync().ConfigureAwait(false);
             _isInsideEvent = batch.More;
         }
     }
@@ -89,7 +89,7 @@ internal sealed class WatchStream(
         if (!_isInsideEvent)
         {
             _isInsideEvent = true;
-            _answer.WriteText(Encoding.ASCII.GetBytes($"id: {batch.Revision}\ndata: "));
+            _writer.WriteText(Encoding.ASCII.GetBytes($"id: {batch.Revision}\ndata: "));
             Json.WriteStartObject();
             Json.WriteNumber("revision"u8, batch.Revision);
             if (hasTime)
@@ -103,13 +103,13 @@ internal sealed class WatchStream(
         }
 
         if (stored is not null)
-            await _answer.WriteItemsAsync(stored, limits.Room, _format).ConfigureAwait(false);
+            await _writer.WriteItemsAsync(stored, limits.Room, _format).ConfigureAwait(false);
         foreach (KeyEvent change in batch.Events)
             _format.Write(Json, change);
         if (batch.More)
             return;
         Json.WriteEndArray();
         Json.WriteEndObject();
-        _answer.WriteText("\n\n"u8);
+        _writer.WriteText("\n\n"u8);
     }
 }

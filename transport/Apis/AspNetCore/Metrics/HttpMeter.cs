@@ -11,16 +11,16 @@ internal static class HttpMeter
     {
         Meter meter = new($"{MetricsCollector.MeterName}.Http", null, node.Meter.Tags, scope: node);
         _ = meter.CreateObservableCounter("dengine_http_requests_total", () => CountsByStatus(node), null, "HTTP requests completed");
-        _ = meter.CreateObservableCounter("dengine_http_request_seconds_total", () => Answered(node).Sum(series => series.Seconds), "s",
+        _ = meter.CreateObservableCounter("dengine_http_request_seconds_total", () => CompletedRequests(node).Sum(series => series.Seconds), "s",
             "Total time spent handling HTTP requests");
         return meter;
     }
 
     private static IEnumerable<Measurement<long>> CountsByStatus(EngineMetrics node) =>
-        from series in Answered(node)
+        from series in CompletedRequests(node)
         group series by series.Status into alike
         select new Measurement<long>(alike.Sum(series => series.Count), new KeyValuePair<string, object?>("status", alike.Key));
 
-    private static IEnumerable<RequestSeries> Answered(EngineMetrics node) =>
+    private static IEnumerable<RequestSeries> CompletedRequests(EngineMetrics node) =>
         node.Requests.Series.Where(series => series.Method.FrontEnd is RequestFrontEnd.Http or RequestFrontEnd.Gateway && series.Status != HttpCounting.ClientLeft);
 }

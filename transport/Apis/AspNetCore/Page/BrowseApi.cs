@@ -46,9 +46,9 @@ internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
         await WriteAsync(context, rows, type).ConfigureAwait(false);
     }
 
-    private async Task WriteAsync<T>(HttpContext context, T answer, JsonTypeInfo<T> type)
+    private async Task WriteAsync<T>(HttpContext context, T response, JsonTypeInfo<T> type)
     {
-        byte[] body = [.. JsonSerializer.SerializeToUtf8Bytes(answer, type), (byte)'\n'];
+        byte[] body = [.. JsonSerializer.SerializeToUtf8Bytes(response, type), (byte)'\n'];
         long held = 0;
         if (!limits.Memory.TryHold(ref held, body.Length)) throw new ApiException(ApiError.NoRoom);
         try

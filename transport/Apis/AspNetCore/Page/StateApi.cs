@@ -71,7 +71,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     private static void WriteTroubles(Utf8JsonWriter json, NodeParts parts, JsonElement? ofLeader)
     {
         json.WritePropertyName("troubles"u8);
-        if (ofLeader is { } answer && answer.TryGetProperty("troubles"u8, out JsonElement troubles))
+        if (ofLeader is { } response && response.TryGetProperty("troubles"u8, out JsonElement troubles))
         {
             troubles.WriteTo(json);
             return;

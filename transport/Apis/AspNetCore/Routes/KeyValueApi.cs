@@ -45,12 +45,12 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
             RequestFields.Key | RequestFields.Limit => throw Invalid("limit can be used only with prefix"),
             _ => throw Invalid("give key or prefix, not both"),
         };
-        await ApiResponse.WriteAsync(context, (result, more: body.Has(RequestFields.Limit) ? left is not null : default(bool?)), static (json, answer) =>
+        await ApiResponse.WriteAsync(context, (result, more: body.Has(RequestFields.Limit) ? left is not null : default(bool?)), static (json, response) =>
         {
-            json.WriteBoolean("succeeded"u8, answer.result.Deleted > 0);
-            json.WriteNumber("revision"u8, answer.result.Revision);
-            json.WriteNumber("deleted"u8, answer.result.Deleted);
-            if (answer.more is { } more) json.WriteBoolean("more"u8, more);
+            json.WriteBoolean("succeeded"u8, response.result.Deleted > 0);
+            json.WriteNumber("revision"u8, response.result.Revision);
+            json.WriteNumber("deleted"u8, response.result.Deleted);
+            if (response.more is { } more) json.WriteBoolean("more"u8, more);
         }).ConfigureAwait(false);
 
         static DeleteResult Counted(ConditionalResult one) => new(one.Succeeded ? 1 : 0, one.Revision);
@@ -151,7 +151,7 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
         if (query.FindNumber("revision") is not { } revision)
         {
             ReadResult read = await ((EngineClient)client).GetAsync(key, scope, Consistency(query), cancellationToken).ConfigureAwait(false);
-            return (read.Entry, read.Answer?.Pages[0].Unread);
+            return (read.Entry, read.Response?.Pages[0].Unread);
         }
 
         RangeOptions options = new() { Revision = revision, Consistency = Consistency(query) };

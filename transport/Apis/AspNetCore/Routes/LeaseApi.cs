@@ -56,23 +56,23 @@ internal sealed class LeaseApi(HttpRequestLimits limits)
         long id = LeaseFields.ParseId(query.Require("id"), "id");
         bool withKeys = query.Flag("keys");
         LeaseInfo lease = await client.GetLeaseAsync(id, withKeys, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
-        using JsonResponseWriter answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
-        if (!answer.Begin(lease.Keys.Sum(static key => (long)key.Length + ItemBytes)))
+        using JsonResponseWriter response = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        if (!response.Begin(lease.Keys.Sum(static key => (long)key.Length + ItemBytes)))
             return;
-        Write(answer.Json, lease);
+        Write(response.Json, lease);
         if (withKeys)
         {
-            answer.Json.WriteStartArray("keys"u8);
+            response.Json.WriteStartArray("keys"u8);
             foreach (ReadOnlyMemory<byte> key in lease.Keys)
             {
-                answer.Json.WriteStartObject();
-                JsonResponseWriter.WriteKey(answer.Json, key.Span);
-                answer.Json.WriteEndObject();
-                await answer.SendIfLongAsync().ConfigureAwait(false);
+                response.Json.WriteStartObject();
+                JsonResponseWriter.WriteKey(response.Json, key.Span);
+                response.Json.WriteEndObject();
+                await response.SendIfLongAsync().ConfigureAwait(false);
             }
-            answer.Json.WriteEndArray();
+            response.Json.WriteEndArray();
         }
-        await answer.EndAsync().ConfigureAwait(false);
+        await response.EndAsync().ConfigureAwait(false);
     }
 
     /// <summary>
@@ -84,21 +84,21 @@ internal sealed class LeaseApi(HttpRequestLimits limits)
         _ = new QueryText(context.Request.QueryString.Value);
         await using IAsyncEnumerator<LeaseInfo> leases = client.ListLeasesAsync(context.RequestAborted).GetAsyncEnumerator();
         bool hasMore = await leases.MoveNextAsync().ConfigureAwait(false);
-        using JsonResponseWriter answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
-        if (!answer.Begin(hasMore ? StoreLimits.PageEntriesMax * ItemBytes : 0))
+        using JsonResponseWriter response = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        if (!response.Begin(hasMore ? StoreLimits.PageEntriesMax * ItemBytes : 0))
             return;
-        answer.Json.WriteStartArray("leases"u8);
+        response.Json.WriteStartArray("leases"u8);
         for (; hasMore; hasMore = await leases.MoveNextAsync().ConfigureAwait(false))
         {
-            answer.Json.WriteStartObject();
-            Write(answer.Json, leases.Current);
+            response.Json.WriteStartObject();
+            Write(response.Json, leases.Current);
             if (leases.Current.Owner.Length > 0)
-                answer.Json.WriteString("owner"u8, leases.Current.Owner);
-            answer.Json.WriteEndObject();
-            await answer.SendIfLongAsync().ConfigureAwait(false);
+                response.Json.WriteString("owner"u8, leases.Current.Owner);
+            response.Json.WriteEndObject();
+            await response.SendIfLongAsync().ConfigureAwait(false);
         }
-        answer.Json.WriteEndArray();
-        await answer.EndAsync().ConfigureAwait(false);
+        response.Json.WriteEndArray();
+        await response.EndAsync().ConfigureAwait(false);
     }
 
     private static void WriteRemaining(Utf8JsonWriter json, (long Id, TimeSpan Remaining) lease)

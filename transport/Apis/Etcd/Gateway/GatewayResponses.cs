@@ -17,10 +17,10 @@ internal static class GatewayResponses
     private const string DetailHeader = "DEngine-Detail";
     private const int DetailLengthMax = 1000;
 
-    public static Task WriteAsync(HttpContext context, IMessage answer) =>
-        context.Features.Get<StreamedResponse>() is { } lists ? LongJson.RespondAsync(lists, answer, context)
-        : answer.CalculateSize() > PartBytes ? SendInPartsAsync(context, answer)
-        : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
+    public static Task WriteAsync(HttpContext context, IMessage message) =>
+        context.Features.Get<StreamedResponse>() is { } lists ? LongJson.RespondAsync(lists, message, context)
+        : message.CalculateSize() > PartBytes ? SendInPartsAsync(context, message)
+        : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, message));
 
     /// <summary>
     /// Writes an error. The body must match etcd's, because clients compare its text. DEngine's own description of the cause therefore goes into a header, in
@@ -77,14 +77,14 @@ internal static class GatewayResponses
         if (!HttpMethods.IsHead(context.Request.Method)) _ = await response.BodyWriter.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private static async Task SendInPartsAsync(HttpContext context, IMessage answer)
+    private static async Task SendInPartsAsync(HttpContext context, IMessage message)
     {
         HttpResponse response = context.Response;
         response.ContentType = ApiResponse.Json;
         await response.StartAsync(context.RequestAborted).ConfigureAwait(false);
         using Utf8JsonWriter json = new(response.BodyWriter, ApiResponse.WriterOptions);
         long sent = 0;
-        await ProtoJsonWriter.WriteObjectAsync(json, answer, FlushIfFullAsync).ConfigureAwait(false);
+        await ProtoJsonWriter.WriteObjectAsync(json, message, FlushIfFullAsync).ConfigureAwait(false);
         Commit();
         _ = await response.BodyWriter.WriteAsync("\n"u8.ToArray(), context.RequestAborted).ConfigureAwait(false);
 

@@ -24,7 +24,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         ClusterManagementService.BindService(binder, new RustClusterService(node));
     }
 
-    public override Task<ClientResponse> HandleClientWrite(ClientWriteRequest request, ServerCallContext context) => AnswerAsync(async () =>
+    public override Task<ClientResponse> HandleClientWrite(ClientWriteRequest request, ServerCallContext context) => RespondAsync(async () =>
     {
         EtcdCall call = node.Enter(context, followsEtcd: false);
         bool succeeded = await WriteAsync(call, request.Command, context.CancellationToken).ConfigureAwait(false);
@@ -32,7 +32,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     });
 
     /// <summary>Reads all requested keys at one revision. Keys that do not exist are omitted.</summary>
-    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => AnswerAsync(() => ReadAsync(request, context));
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => RespondAsync(() => ReadAsync(request, context));
 
     public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
     {
@@ -125,7 +125,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     /// Runs a read or write, and returns a rejection inside the response, where d-engine clients expect it. d-engine has no codes for authentication and
     /// permission errors, so those remain gRPC errors.
     /// </summary>
-    private static async Task<ClientResponse> AnswerAsync(Func<Task<ClientResponse>> serve)
+    private static async Task<ClientResponse> RespondAsync(Func<Task<ClientResponse>> serve)
     {
         try
         {
@@ -191,8 +191,8 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
     {
-        StreamedResponse answer = new(node.Limits.Room);
-        _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
-        answer.AttachTo(context, isWrite: false);
+        StreamedResponse response = new(node.Limits.Room);
+        _ = response.Add(owner, field, ItemMessage.Pair, pairs);
+        response.AttachTo(context, isWrite: false);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class ClientAddresses
             member => member.Id, member => (member.Id == view.NodeId ? view.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
         if (context.Request.Headers.ContainsKey(AskedByNodeHeader)) return found;
         foreach (((uint id, _), Question question) in Ask(view, serving.Where(member => member.Id != view.NodeId)))
-            found[id] = question.WasSilent ? question.Known : await question.Answer.ConfigureAwait(false) ?? question.Known;
+            found[id] = question.WasSilent ? question.Known : await question.Response.ConfigureAwait(false) ?? question.Known;
         return found;
     }
 
@@ -74,15 +74,15 @@ internal sealed class ClientAddresses
         {
             return _questions = others.ToDictionary(member => (member.Id, member.Address), member => _questions.GetValueOrDefault((member.Id, member.Address)) switch
             {
-                { Answer.IsCompleted: false } underWay => underWay,
-                { Answer.IsCompletedSuccessfully: true } last => new Question(AskAsync(view, member), last.Answer.Result ?? last.Known, WasSilent: last.Answer.Result is null),
+                { Response.IsCompleted: false } underWay => underWay,
+                { Response.IsCompletedSuccessfully: true } last => new Question(AskAsync(view, member), last.Response.Result ?? last.Known, WasSilent: last.Response.Result is null),
                 _ => new Question(AskAsync(view, member), member.Address, WasSilent: false),
             });
         }
     }
 
-    /// <param name="Answer">The member's response.</param>
+    /// <param name="Response">The member's response.</param>
     /// <param name="Known">The address to use if there is no response.</param>
     /// <param name="WasSilent">Whether the member did not respond to the previous query, in which case no caller waits for this one.</param>
-    private sealed record Question(Task<string?> Answer, string Known, bool WasSilent);
+    private sealed record Question(Task<string?> Response, string Known, bool WasSilent);
 }

@@ -18,8 +18,8 @@ internal static class NodeProbe
         try
         {
             byte[] body = await NodeCalls.Of(view).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
-            using JsonDocument answer = JsonDocument.Parse(body);
-            return answer.RootElement.GetProperty("node_id").GetUInt32();
+            using JsonDocument response = JsonDocument.Parse(body);
+            return response.RootElement.GetProperty("node_id").GetUInt32();
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or FormatException or KeyNotFoundException
             or InvalidOperationException)

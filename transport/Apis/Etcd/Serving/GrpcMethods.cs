@@ -101,8 +101,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
                     RequestNotes notes = Note(request, context);
                     TResponse response = await handler!(request, context).ConfigureAwait(false);
                     notes.Bytes += ((IMessage)response).CalculateSize();
-                    if (context.GetHttpContext().Features.Get<StreamedResponse>() is not { } answer) return response;
-                    await LongProto.RespondAsync(answer, (IMessage)response, context).ConfigureAwait(false);
+                    if (context.GetHttpContext().Features.Get<StreamedResponse>() is not { } streamed) return response;
+                    await LongProto.RespondAsync(streamed, (IMessage)response, context).ConfigureAwait(false);
                     return sent;
                 }
                 catch (Exception error) when (error is not RpcException)

@@ -23,28 +23,28 @@ internal static class ResponseCoalescer
 
     private static async Task ServeAsync(ConnectionDelegate http2, ConnectionContext connection)
     {
-        (IDuplexPipe transport, Pipe answers) = (connection.Transport, new Pipe(Options));
-        connection.Transport = new DuplexPipe(transport.Input, answers.Writer);
-        Task sending = SendAsync(answers.Reader, transport.Output);
+        (IDuplexPipe transport, Pipe responses) = (connection.Transport, new Pipe(Options));
+        connection.Transport = new DuplexPipe(transport.Input, responses.Writer);
+        Task sending = SendAsync(responses.Reader, transport.Output);
         try
         {
             await http2(connection).ConfigureAwait(false);
         }
         finally
         {
-            await answers.Writer.CompleteAsync().ConfigureAwait(false);
+            await responses.Writer.CompleteAsync().ConfigureAwait(false);
             await sending.ConfigureAwait(false);
             connection.Transport = transport;
         }
     }
 
-    private static async Task SendAsync(PipeReader answers, PipeWriter connection)
+    private static async Task SendAsync(PipeReader responses, PipeWriter connection)
     {
         try
         {
-            for (ReadResult read = default; !read.IsCompleted; answers.AdvanceTo(read.Buffer.End))
+            for (ReadResult read = default; !read.IsCompleted; responses.AdvanceTo(read.Buffer.End))
             {
-                read = await answers.ReadAsync().ConfigureAwait(false);
+                read = await responses.ReadAsync().ConfigureAwait(false);
                 foreach (ReadOnlyMemory<byte> piece in read.Buffer) connection.Write(piece.Span);
                 if ((await connection.FlushAsync().ConfigureAwait(false)).IsCompleted) return;
             }
@@ -55,7 +55,7 @@ internal static class ResponseCoalescer
         }
         finally
         {
-            await answers.CompleteAsync().ConfigureAwait(false);
+            await responses.CompleteAsync().ConfigureAwait(false);
         }
     }
 }

@@ -48,15 +48,15 @@ internal static class ServiceHandlers
         ITypeSymbol message = method.Parameters[1].Type;
         ITypeSymbol? third = method.Parameters.ElementAtOrDefault(2)?.Type;
         if (third is null || (method.Parameters.Length == 3 && third.IsNamed("DEngine.QueryContext")))
-            return AnswerOf("DEngine.IQuery") is { } result ? $"AddQuery<{message.Name}, {result}>" : null;
+            return ResultTypeOf("DEngine.IQuery") is { } result ? $"AddQuery<{message.Name}, {result}>" : null;
         if (!method.TakesContext()) return null;
         bool returnsState = SymbolEqualityComparer.Default.Equals(method.ReturnType, state);
         if (method.Parameters.Length == 4 && returnsState && third.IsNamed("DEngine.CallResult")) return $"AddCall<{message.Name}, {ArgumentOf(third)}>";
         if (method.Parameters.Length > 3) return null;
         if (returnsState) return $"AddTimer<{message.Name}>";
-        return method.ReturnType.IsTupleType && AnswerOf("DEngine.ICommand") is { } reply ? $"AddCommand<{message.Name}, {reply}>" : null;
+        return method.ReturnType.IsTupleType && ResultTypeOf("DEngine.ICommand") is { } reply ? $"AddCommand<{message.Name}, {reply}>" : null;
 
-        string? AnswerOf(string contract) => ArgumentOf(message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)));
+        string? ResultTypeOf(string contract) => ArgumentOf(message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)));
 
         static string? ArgumentOf(ITypeSymbol? type) => type.FirstTypeArgument()?.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
     }

@@ -93,7 +93,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     {
         Requests.CheckScan(prefix.Span, after.Span, limit);
         var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { Memory = scope };
-        return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => read.Answer!.Pages[0], cancellationToken);
+        return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => read.Response!.Pages[0], cancellationToken);
     }
 
     public ValueTask<ScanPage> ScanAsync(
@@ -107,7 +107,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         {
             Requests.CheckScan(prefix.Span, after.GetValueOrDefault().Span, limit);
             var scan = new StoreQuery.Scan(prefix, after.GetValueOrDefault(), limit, KeyValueRequests.ScanBytesMax);
-            return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => PageOf(read.Answer!.Pages[0]), cancellationToken);
+            return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => PageOf(read.Response!.Pages[0]), cancellationToken);
         }
         catch (DEngineException mistake)
         {
@@ -120,7 +120,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     Call<StoreResponse> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) => service.Store is null
         ? Call.Failed<StoreResponse>(RequestErrors.NoStore())
-        : service.QueryAsync(_context, StoreRequest.Of(query), consistency, static read => read.Answer!, cancellationToken);
+        : service.QueryAsync(_context, StoreRequest.Of(query), consistency, static read => read.Response!, cancellationToken);
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken)
     {

@@ -292,7 +292,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         if (_unreadable.IsDue(error.GetType(), _clock.Now, out int more)) EngineLog.Unreadable(_engine, node, error.Message, more);
     }
 
-    public void OnAnswerOvertaken(long revision)
+    public void OnResponseCompacted(long revision)
     {
         if (_unreadable.IsDue(typeof(RevisionCompactedException), _clock.Now, out int more)) EngineLog.AnswerOvertaken(_engine, node, revision, more);
     }

@@ -22,9 +22,9 @@ internal sealed class LoopCalls(NodeLoop loop, AccessGate access)
         try
         {
             DEngineException? rejection = null;
-            TResult? answer = await loop.CallAsync((node, now) => by is null || (rejection = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
+            TResult? response = await loop.CallAsync((node, now) => by is null || (rejection = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
-            return rejection is null ? answer! : throw rejection;
+            return rejection is null ? response! : throw rejection;
         }
         catch (ObjectDisposedException)
         {

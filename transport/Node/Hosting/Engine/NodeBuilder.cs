@@ -225,7 +225,7 @@ internal sealed class NodeBuilder
             Reads = new ReadRule(EngineSettings.ToConsistency(Options.ReadConsistency.DefaultPolicy), Options.ReadConsistency.AllowClientOverride),
             Requests = Metrics.Requests,
             ReadCounts = Metrics.ReadCounts,
-            OnResponseCompacted = observer.OnAnswerOvertaken,
+            OnResponseCompacted = observer.OnResponseCompacted,
             Watches = new WatchReader(watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(Options))).WatchAsync,
         };
     }
@@ -240,7 +240,7 @@ internal sealed class NodeBuilder
             KeyBytesMax = Options.Limits.MaxKeyBytes,
             OnUnreadable = observer.OnUnreadable,
             StoreService = service,
-            AnswerServiceRead = gateway.ReadForNativeClientAsync,
+            HandleServiceRead = gateway.ReadForNativeClientAsync,
         },
         IsMember = (peer, directory) => service.Loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
         Observer = observer,

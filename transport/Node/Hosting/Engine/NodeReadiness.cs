@@ -42,7 +42,7 @@ internal sealed class NodeReadiness(
             EngineStatus status = await asked.WaitAsync(StatusPatience, cancellationToken).ConfigureAwait(false);
             return new Readiness(null, readiness.Reason + condition.DescribeVoters(status, ProbePatience));
         }
-        catch (Exception unanswered) when (unanswered is TimeoutException or NotReadyException)
+        catch (Exception failure) when (failure is TimeoutException or NotReadyException)
         {
             return readiness;
         }

@@ -103,7 +103,7 @@ internal sealed class ServiceGateway(
             // The embedding application cannot switch to another node, so its event readers wait here even while there is no leader.
             if (read is not ServiceRead.Events || context.IsRemote)
                 _ = await store.ConfirmAsync(read.Confirmation ?? store.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
-            return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
+            return await RespondAsync(context, read, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -123,7 +123,7 @@ internal sealed class ServiceGateway(
         try
         {
             _ = await Access.DemandAsync(caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
-            return await AnswerAsync(new RequestContext(caller) { IsRemote = true }, read, cancellationToken).ConfigureAwait(false);
+            return await RespondAsync(new RequestContext(caller) { IsRemote = true }, read, cancellationToken).ConfigureAwait(false);
         }
         catch (ApplyFailedException thrown)
         {
@@ -204,12 +204,12 @@ internal sealed class ServiceGateway(
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
     }
 
-    private async Task<ServiceResponse> AnswerAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
+    private async Task<ServiceResponse> RespondAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
     {
-        ServiceResponse answer;
+        ServiceResponse response;
         try
         {
-            answer = read switch
+            response = read switch
             {
                 ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
                 ServiceRead.Rejection rejection => await ThrowCauseAsync(context, rejection, cancellationToken).ConfigureAwait(false),
@@ -223,9 +223,9 @@ internal sealed class ServiceGateway(
             if (context.IsRemote) _ = Access.Demand(context.Caller, RequestOf(read));
         }
 
-        return context.IsRemote && Access.IsEnabled && answer is ServiceResponse.Events { Page: var page }
+        return context.IsRemote && Access.IsEnabled && response is ServiceResponse.Events { Page: var page }
             ? new ServiceResponse.Events(page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
-            : answer;
+            : response;
     }
 
     private async Task<ServiceResponse> QueryAsync(RequestContext context, ServiceRead.Query read, CancellationToken cancellationToken)

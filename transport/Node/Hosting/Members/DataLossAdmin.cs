@@ -17,23 +17,23 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
     public async Task<LossAcceptance?> TryAcceptAsync(Administrator? by, PendingLossAcceptance order, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];
-        (LossAnswer answer, LossCost cost) = await loop.AskAsync(by, Order, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome switch
+        (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Order, cancellationToken).ConfigureAwait(false);
+        return response.Outcome switch
         {
             LossOutcome.Accepted when !order.Allows(cost) && !order.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
             LossOutcome.Accepted => new LossAcceptance
             {
                 NodeId = context.NodeId,
                 LastIndex = cost.LastIndex,
-                LongestNodeId = answer.Longest.Value,
-                LongestIndex = answer.Last.Index,
+                LongestNodeId = response.Longest.Value,
+                LongestIndex = response.Last.Index,
                 ReadableIndex = cost.ReadableIndex,
                 EmptiesStore = cost.EmptiesStore,
                 IsDryRun = order.IsDryRun,
             },
             LossOutcome.NothingToAccept => null,
-            LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyLossNotAccepted(answer.Longest.Value, answer.Last.Index)),
-            _ => throw new InvariantViolationException($"unknown outcome {answer.Outcome}"),
+            LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyLossNotAccepted(response.Longest.Value, response.Last.Index)),
+            _ => throw new InvariantViolationException($"unknown outcome {response.Outcome}"),
         };
 
         (LossAnswer, LossCost) Order(Node node, TimeSpan now)

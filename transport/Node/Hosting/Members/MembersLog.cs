@@ -91,10 +91,10 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             case LearnerStalls stalls:
                 Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
                 break;
-            case JoinFailed { Order: var order, Answer: var answer }:
-                string reason = AdminRequestText.Of(order, answer);
+            case JoinFailed { Order: var order, Answer: var response }:
+                string reason = AdminRequestText.Of(order, response);
                 if (order.Node == self) _whyNotJoined = reason;
-                if (_failures.IsDue((order.Node, answer.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
+                if (_failures.IsDue((order.Node, response.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
                 break;
         }
     }

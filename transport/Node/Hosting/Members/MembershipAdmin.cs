@@ -39,20 +39,20 @@ internal sealed class MembershipAdmin(
     {
         if (!order.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its leader services to stop. It runs the same application, so this node knows how long that can take.
-        if (answer.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
-            (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
-        if (answer.Status == OrderStatus.Done) return mayHaveActed;
-        string reason = context.Advise(AdminRequestText.Of(order, answer));
+        if (adminResponse.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
+            (adminResponse, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
+        if (adminResponse.Status == OrderStatus.Done) return mayHaveActed;
+        string reason = context.Advise(AdminRequestText.Of(order, adminResponse));
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
-        if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
-            throw service.Access.Reject(by.Caller, answer.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated, StoreRequest.OfRoot(by.Operation));
-        throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
+        if (by is not null && adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
+            throw service.Access.Reject(by.Caller, adminResponse.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated, StoreRequest.OfRoot(by.Operation));
+        throw adminResponse.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
-            : errorOf?.Invoke(answer.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
+            : errorOf?.Invoke(adminResponse.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
     }
 
     public async Task ReplaceMemberAsync(Administrator? by, uint node, CancellationToken cancellationToken)

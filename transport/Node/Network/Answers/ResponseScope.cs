@@ -39,14 +39,14 @@ internal sealed class ResponseScope(StoreService service, ResponseMemoryPool roo
     {
         Clear();
         StoreQuery own = query.Memory == this ? query : query with { Memory = this };
-        StoreResponse answer;
-        while (!Open(ViewOptions.None).TryRead(root => QueryReader.Execute(root, own), out answer))
+        StoreResponse response;
+        while (!Open(ViewOptions.None).TryRead(root => QueryReader.Execute(root, own), out response))
         {
             // The view has been revoked before its first read.
         }
 
-        if (!answer.HasUnread) CloseView();
-        return answer;
+        if (!response.HasUnread) CloseView();
+        return response;
     }
 
     /// <summary>Returns the response's view. If there is none, or it has been revoked, opens a view of the newest state.</summary>

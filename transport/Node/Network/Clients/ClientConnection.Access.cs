@@ -61,7 +61,7 @@ internal sealed partial class ClientConnection
     /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
     public ConnectionAuthentication? Login { get; init; }
 
-    private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsUnauthenticated: true };
+    private bool IsBusyStranger => _responses.InFlight >= StrangerRequestsMax && Login is { IsUnauthenticated: true };
 
     public Caller Caller
     {
@@ -72,7 +72,7 @@ internal sealed partial class ClientConnection
     bool IStoreRequestHandler.OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials)
     {
         if (!ClientLogin.TryRead(credentials, out string user, out string password)) return false;
-        _answers.OnRequest();
+        _responses.OnRequest();
         _pause = LoginAsync(BeginCommand(message.Id, StoreMethods.Native.Login), user, password);
         return true;
     }
@@ -93,7 +93,7 @@ internal sealed partial class ClientConnection
         {
             // A failure response would mean that the password is wrong. Without a response, the client tries another node.
             EndCommand(login, RequestOutcome.NotReady, _service.Now, replyBytes: 0);
-            _answers.Close();
+            _responses.Close();
             return;
         }
         catch (DEngineException error)
@@ -109,7 +109,7 @@ internal sealed partial class ClientConnection
         }
 
         if (Login is { IsRejected: true }) await TurnAwayAsync(login).ConfigureAwait(false);
-        else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
+        else RespondLocally(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
     /// <summary>
@@ -121,7 +121,7 @@ internal sealed partial class ClientConnection
         if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
         Login!.OnRequest(Caller);
         if (!Login.IsRejected) return false;
-        _answers.OnRequest();
+        _responses.OnRequest();
         await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
         return true;
     }
@@ -132,11 +132,11 @@ internal sealed partial class ClientConnection
     /// </summary>
     private async Task TurnAwayAsync(PendingCommand login)
     {
-        while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
-        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
-        while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
+        while (_responses.InFlight > 1 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
+        RespondLocally(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
+        while (_responses.InFlight > 0 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
         await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
-        _answers.Close();
+        _responses.Close();
     }
 
     /// <summary>
@@ -174,9 +174,9 @@ internal sealed partial class ClientConnection
         CallerMark owner = admission.Mark with { Kind = CallerKind.SessionOwner };
         if (admission.IsAllowed)
             Submit(command, kind, admission.Mark == default ? payload : SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
-        else if (closes) AnswerHere(command, CommandStatus.Applied);
+        else if (closes) RespondLocally(command, CommandStatus.Applied);
         else if (kind == EntryKind.RegisterSession && !admission.IsUnconfirmed)
-            AnswerHere(command, CommandStatus.Applied, BitConverter.GetBytes(NoSession), RequestOutcome.Unauthenticated);
+            RespondLocally(command, CommandStatus.Applied, BitConverter.GetBytes(NoSession), RequestOutcome.Unauthenticated);
         else RejectCommand(command, admission, request);
         return admission.IsAllowed;
     }
@@ -195,7 +195,7 @@ internal sealed partial class ClientConnection
 
         Span<byte> reply = stackalloc byte[KeyValueReply.Size];
         admission.Verdict.ToReply(index: 0).Write(reply);
-        AnswerHere(command, CommandStatus.Malformed, reply);
+        RespondLocally(command, CommandStatus.Malformed, reply);
     }
 
     /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>

@@ -24,7 +24,7 @@ internal sealed partial class ClientConnection
     private const int RecordHeaderBytes = 16;
 
     private MemberEndpoint[]? _toldMembers;
-    private long _answerShare;
+    private long _responseShare;
 
     private readonly Lock _readsGate = new();
     private long _readShare;
@@ -41,7 +41,7 @@ internal sealed partial class ClientConnection
 
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
-        ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
+        ClientRead read = _responses.TakeSpare() ?? new ClientRead(this);
         (read.Id, read.ArrivedAt, read.Outcome, read.Rejection) = (id, _arrivedAt, RequestOutcome.Ok, null);
         read.Method = limit == ClientRead.QueryLimit ? StoreMethods.Native.Other : limit > 0 ? StoreMethods.Native.Scan : StoreMethods.Native.Get;
         read.Span = Spans?.StartRead();
@@ -52,7 +52,7 @@ internal sealed partial class ClientConnection
 
     private void Begin(ulong id, ReadConsistency asked, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
-        _answers.OnRequest();
+        _responses.OnRequest();
         if (!_services.HasStore || Math.Max(key.Length, after.Length) > _services.KeyBytesMax)
         {
             DecideHere(RentRead(id, limit, default, default), _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
@@ -73,13 +73,13 @@ internal sealed partial class ClientConnection
     private void DecideHere(ClientRead read, ReadStatus status)
     {
         Decide(read, status);
-        _answers.Wake();
+        _responses.Wake();
     }
 
     private void Decide(ClientRead read, ReadStatus status)
     {
         read.Status = status;
-        _answers.Add(read);
+        _responses.Add(read);
     }
 
     /// <summary>Queues a read whose status has been decided. Called on the event loop.</summary>
@@ -96,21 +96,21 @@ internal sealed partial class ClientConnection
     {
         try
         {
-            for (int turns = 0; !_answers.IsClosed;)
+            for (int turns = 0; !_responses.IsClosed;)
             {
-                await _answers.WaitAsync().ConfigureAwait(false);
-                while (!_answers.IsClosed)
+                await _responses.WaitAsync().ConfigureAwait(false);
+                while (!_responses.IsClosed)
                 {
-                    if (Poller.IsOnLoop && (_answers.HasReads || _watches is { HasOutput: true })) await Task.Yield();
-                    FrameBuffer frames = Gather(out int answers);
+                    if (Poller.IsOnLoop && (_responses.HasReads || _watches is { HasOutput: true })) await Task.Yield();
+                    FrameBuffer frames = Gather(out int responseCount);
                     if (frames.Length == 0 && _longFrame is null) break;
-                    using CancellationTokenSource? slow = _answerShare > 0 || _scope is { IsFree: false } ? new(_options.LongFrameTimeout) : null;
+                    using CancellationTokenSource? slow = _responseShare > 0 || _scope is { IsFree: false } ? new(_options.LongFrameTimeout) : null;
                     if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
-                    _memory.Release(ref _answerShare);
+                    _memory.Release(ref _responseShare);
                     if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
                     _longFrame = null;
                     _scope?.Clear();
-                    _answers.OnSent(answers);
+                    _responses.OnSent(responseCount);
                     if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
                 }
             }
@@ -122,18 +122,18 @@ internal sealed partial class ClientConnection
         finally
         {
             // However this task ends, no more responses can be sent, so no further request may be accepted.
-            _answers.Close();
+            _responses.Close();
             _stream.Dispose();
-            _memory.Release(ref _answerShare);
+            _memory.Release(ref _responseShare);
             _scope?.Dispose();
             _longScope?.Dispose();
         }
     }
 
     /// <summary>Assembles the frames that are sent next.</summary>
-    private FrameBuffer Gather(out int answers)
+    private FrameBuffer Gather(out int responseCount)
     {
-        FrameBuffer frames = _answers.Take(out answers);
+        FrameBuffer frames = _responses.Take(out responseCount);
         if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
 
@@ -142,7 +142,7 @@ internal sealed partial class ClientConnection
 
         // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;
-        while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _scope is not { IsFree: false } && _answers.TryTakeRead(out ClientRead? read))
+        while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _scope is not { IsFree: false } && _responses.TryTakeRead(out ClientRead? read))
         {
             int before = frames.Length;
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status)
@@ -152,7 +152,7 @@ internal sealed partial class ClientConnection
             }
 
             if (status != ReadStatus.Ready) WriteFailure(frames, read.Form, status);
-            answers++;
+            responseCount++;
             long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
             RequestOutcome outcome = status == ReadStatus.Ready ? read.Outcome
                 : read.Rejection is { IsConfiguredQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
@@ -160,11 +160,11 @@ internal sealed partial class ClientConnection
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
             bool wasInVain = status != read.Status;
-            _answers.Return(read);
+            _responses.Return(read);
             if (wasInVain) break;
         }
 
-        if (_longFrame is null && _watches is { } watches) answers += watches.Gather(frames, _writeBatch);
+        if (_longFrame is null && _watches is { } watches) responseCount += watches.Gather(frames, _writeBatch);
         return frames;
     }
 
@@ -183,7 +183,7 @@ internal sealed partial class ClientConnection
             read.Outcome = result.Outcome;
 
             // The scope accounts only for the entries of pages.
-            if (result.Answer is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasRoom: _scope is not null && result.Answer is not { Pages.Count: 0 });
+            if (result.Response is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasRoom: _scope is not null && result.Response is not { Pages.Count: 0 });
             _longFrame = LongFrameOf(read.Form, unread);
             return ReadStatus.Ready;
         }
@@ -209,17 +209,17 @@ internal sealed partial class ClientConnection
     }
 
     private ReadStatus Write(FrameBuffer frames, ReadForm read, in ReadResult result, bool hasRoom) =>
-        read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!, hasRoom)
-        : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom)
+        read.IsQuery ? WriteResponse(frames, read.Id, result.Response!, hasRoom)
+        : read.IsScan ? WritePage(frames, read.Id, result.Response!, hasRoom)
         : WriteEntry(frames, read.Id, result.Entry, hasRoom);
 
-    private LongFrame LongFrameOf(ReadForm read, StoreResponse answer)
+    private LongFrame LongFrameOf(ReadForm read, StoreResponse response)
     {
-        StoredPage?[] stored = [.. answer.Pages.Select(page => StoredPage.Of(_scope!, page.Unread))];
-        long bytes = answer.Pages.Sum(static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
+        StoredPage?[] stored = [.. response.Pages.Select(page => StoredPage.Of(_scope!, page.Unread))];
+        long bytes = response.Pages.Sum(static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
         return new LongFrame(bytes, frame =>
         {
-            StoreResponse whole = answer with { Pages = [.. answer.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
+            StoreResponse whole = response with { Pages = [.. response.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
             if (Write(frame, read, new ReadResult(null, whole), hasRoom: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
         });
     }
@@ -228,28 +228,28 @@ internal sealed partial class ClientConnection
     /// Tries to reserve memory for a response. Responses that could be streamed from the store instead leave half of the memory to requests, however many of
     /// their clients have stalled.
     /// </summary>
-    private bool TryHoldAnswer(long bytes) =>
-        (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _memory.BytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _answerShare, bytes);
+    private bool TryHoldResponse(long bytes) =>
+        (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _memory.BytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _responseShare, bytes);
 
     private ReadStatus WriteEntry(FrameBuffer frames, ulong id, in KeyValueEntry? found, bool hasRoom)
     {
         KeyValueEntry entry = found.GetValueOrDefault();
         ReadOnlySpan<byte> value = entry.Value.Span;
-        if (value.Length > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
-        if (!hasRoom && !TryHoldAnswer(value.Length)) return ReadStatus.Overloaded;
+        if (value.Length > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
+        if (!hasRoom && !TryHoldResponse(value.Length)) return ReadStatus.Overloaded;
         if (found.HasValue && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
         else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, found.HasValue, entry.Revision), new(value));
         return ReadStatus.Ready;
     }
 
-    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreResponse answer, bool hasRoom)
+    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreResponse response, bool hasRoom)
     {
-        RangeResult page = answer.Pages[0];
-        if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
+        RangeResult page = response.Pages[0];
+        if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
 
         // If the response is too large, fall back to the older format, which can be truncated to fit a small frame.
-        if (SpeaksStore && WriteAnswer(frames, id, answer, hasRoom) is not ReadStatus.TooLarge and var status) return status;
-        if (!hasRoom && !TryHoldAnswer(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
+        if (SpeaksStore && WriteResponse(frames, id, response, hasRoom) is not ReadStatus.TooLarge and var status) return status;
+        if (!hasRoom && !TryHoldResponse(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
         foreach (KeyValueEntry entry in page.Entries)
         {
@@ -262,7 +262,7 @@ internal sealed partial class ClientConnection
 
     /// <summary>Creates the query for a scan. If memory is short, the page is limited to one entry.</summary>
     private StoreQuery.Scan ScanOf(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit) => new(
-        prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1, Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax));
+        prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1, Math.Min(KeyValueRequests.ScanBytesMax, _responseBytesMax));
 
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
@@ -316,7 +316,7 @@ internal sealed partial class ClientConnection
         public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _length);
 
         /// <summary>The encoded response to a read of a service. It is empty until the response is ready.</summary>
-        public ReadOnlyMemory<byte> Answer { get; set; }
+        public ReadOnlyMemory<byte> Response { get; set; }
 
         public Caller Caller => connection.Caller;
 
@@ -331,9 +331,9 @@ internal sealed partial class ClientConnection
         /// <summary>Releases long keys and the response, and returns the number of bytes that the request and the response held.</summary>
         public int Clear()
         {
-            int held = _length + Answer.Length;
+            int held = _length + Response.Length;
             if (_bytes.Length > BytesKept) _bytes = [];
-            Answer = default;
+            Response = default;
             return held;
         }
 

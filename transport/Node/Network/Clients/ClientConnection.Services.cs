@@ -25,8 +25,8 @@ internal sealed partial class ClientConnection
 
     private bool OnServiceRead(in ClientQuery message, ReadOnlySpan<byte> bytes)
     {
-        if (_services.AnswerServiceRead is null || ServiceRead.TryRead(bytes.ToArray()) is not { } asked) return false;
-        _answers.OnRequest();
+        if (_services.HandleServiceRead is null || ServiceRead.TryRead(bytes.ToArray()) is not { } asked) return false;
+        _responses.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, bytes, default);
         read.Method = StoreMethods.Native.Of(asked);
         if (asked.Confirmation is { } confirmation)
@@ -47,9 +47,9 @@ internal sealed partial class ClientConnection
     /// </summary>
     private ReadStatus? ServeServiceRead(ClientRead read, FrameBuffer frames)
     {
-        if (!read.Answer.IsEmpty)
+        if (!read.Response.IsEmpty)
         {
-            _attachment.Write(read.Answer.Span);
+            _attachment.Write(read.Response.Span);
             return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
         }
 
@@ -62,25 +62,25 @@ internal sealed partial class ClientConnection
         CancellationToken closing = (_serviceReads ??= new CancellationTokenSource()).Token;
         _ = Task.Run(async () =>
         {
-            ReadStatus status = await AnswerServiceReadAsync(read, asked, closing).ConfigureAwait(false);
+            ReadStatus status = await RespondToServiceReadAsync(read, asked, closing).ConfigureAwait(false);
             Interlocked.Decrement(ref _serviceReadsInProgress);
             DecideHere(read, status);
         }, CancellationToken.None);
         return null;
     }
 
-    private async Task<ReadStatus> AnswerServiceReadAsync(ClientRead read, ServiceRead asked, CancellationToken closing)
+    private async Task<ReadStatus> RespondToServiceReadAsync(ClientRead read, ServiceRead asked, CancellationToken closing)
     {
         try
         {
-            ServiceResponse answered = await _services.AnswerServiceRead!(Caller, asked, closing).ConfigureAwait(false);
-            if (answered is ServiceResponse.Failure failure) read.Outcome = RequestOutcomes.OfCode(failure.Code);
-            ReadOnlyMemory<byte> answer = answered.Encode();
+            ServiceResponse response = await _services.HandleServiceRead!(Caller, asked, closing).ConfigureAwait(false);
+            if (response is ServiceResponse.Failure failure) read.Outcome = RequestOutcomes.OfCode(failure.Code);
+            ReadOnlyMemory<byte> answer = response.Encode();
             lock (_readsGate)
             {
                 // The response counts against the budget until it is written, so a client that stops reading cannot fill the node's memory.
-                if (_answers.IsClosed || !_readMemory.TryHold(ref _readShare, _readBytes + answer.Length)) return ReadStatus.Overloaded;
-                (_readBytes, read.Answer) = (_readBytes + answer.Length, answer);
+                if (_responses.IsClosed || !_readMemory.TryHold(ref _readShare, _readBytes + answer.Length)) return ReadStatus.Overloaded;
+                (_readBytes, read.Response) = (_readBytes + answer.Length, answer);
             }
 
             return ReadStatus.Ready;

@@ -31,9 +31,9 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private readonly Queue<ClientRead> _longQueries = new();
 
     /// <summary>The result of the first query in <see cref="_longQueries"/>.</summary>
-    private Task<ReadResult>? _longAnswer;
+    private Task<ReadResult>? _longResponse;
 
-    /// <summary>The scope of <see cref="_longAnswer"/>.</summary>
+    /// <summary>The scope of <see cref="_longResponse"/>.</summary>
     private ResponseScope? _longScope;
 
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private bool CanSendFromStore => Room is not null && _service.Store is not null;
 
-    private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _answers.Wake, _answers.Close, _services.OnUnreadable);
+    private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _responses.Wake, _responses.Close, _services.OnUnreadable);
 
     bool IStoreRequestHandler.OnQuery(in ClientQuery message, ReadOnlySpan<byte> query)
     {
@@ -73,7 +73,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
         RequestError? mistake = _service.Encoded.ErrorOf(asked);
         if (mistake is { Kind: not (RequestErrorKind.TooLarge or RequestErrorKind.TooManyOperations) }) return false;
-        _answers.OnRequest();
+        _responses.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
@@ -85,7 +85,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestError? mistake = _service.Limits.Rules.Validate(asked.Keys);
-        _answers.OnRequest();
+        _responses.OnRequest();
         var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFrontEnd.Native };
         if (mistake is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
         var handle = new WatchHandle();
@@ -109,7 +109,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         if (_longQueries.TryPeek(out ClientRead? first) && first == read)
         {
-            Task<ReadResult> done = _longAnswer!;
+            Task<ReadResult> done = _longResponse!;
             _longQueries.Dequeue();
             _scope = _longScope;
             BeginLongQuery();
@@ -130,16 +130,16 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private void BeginLongQuery()
     {
-        (_longAnswer, _longScope) = (null, null);
+        (_longResponse, _longScope) = (null, null);
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
         ResponseScope? scope = _longScope = NewScope();
-        _longAnswer = Task.Run(() => _service.Read(Caller, read.Request, scope));
-        _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _longResponse = Task.Run(() => _service.Read(Caller, read.Request, scope));
+        _ = _longResponse.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreResponse answer, bool hasRoom)
+    private ReadStatus WriteResponse(FrameBuffer frames, ulong id, StoreResponse response, bool hasRoom)
     {
-        StoreCodec.Write(new FieldWriter(_attachment), answer);
+        StoreCodec.Write(new FieldWriter(_attachment), response);
         return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasRoom);
     }
 
@@ -147,7 +147,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         // A batch's weight is greater than the size of its frame.
         long weight = batch.Unread?.Weight ?? WatchWindow.WeightOf(batch);
-        if (!ClientWatches.IsLong(batch, weight) || TryHoldAnswer(_answerShare + weight)) return WriteEvents(frames, id, batch);
+        if (!ClientWatches.IsLong(batch, weight) || TryHoldResponse(_responseShare + weight)) return WriteEvents(frames, id, batch);
         if (weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;
         _longFrame = new LongFrame(weight, frame => WriteEvents(frame, id, batch));
         return ReadStatus.Ready;
@@ -164,7 +164,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         int bytes = _attachment.WrittenCount;
         ReadStatus status = bytes > FrameFormat.PayloadBytesMax(_frameBytesMax) ? ReadStatus.TooLarge
-            : hasRoom || bytes <= ByteBudget.FreeBytes || TryHoldAnswer(_answerShare + bytes) ? ReadStatus.Ready
+            : hasRoom || bytes <= ByteBudget.FreeBytes || TryHoldResponse(_responseShare + bytes) ? ReadStatus.Ready
             : ReadStatus.Overloaded;
         if (status == ReadStatus.Ready) MessageEncoder.Write(frames, message, new(_attachment.WrittenSpan));
         if (bytes > ByteBudget.FreeBytes) _attachment = new ArrayBufferWriter<byte>();

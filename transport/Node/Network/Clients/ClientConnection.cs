@@ -53,8 +53,8 @@ internal sealed partial class ClientConnection : IFlushable
     private readonly int _frameBytesMax;
 
     /// <summary>The frame size limit for gets and scans: the lower of the client's limit and the node's own.</summary>
-    private readonly int _answerBytesMax;
-    private readonly ResponseExchange<ClientRead, RealThreads> _answers;
+    private readonly int _responseBytesMax;
+    private readonly ResponseExchange<ClientRead, RealThreads> _responses;
     private readonly ClientWatches.BatchWriter _writeBatch;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
@@ -77,8 +77,8 @@ internal sealed partial class ClientConnection : IFlushable
     /// <param name="readMemory">
     /// The shared budget for waiting reads. They have no time limit, so they must not use up the budget for long requests and responses.
     /// </param>
-    /// <param name="answerBytesMax">The size of the largest frame that the client accepts.</param>
-    public ClientConnection(Stream stream, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int answerBytesMax)
+    /// <param name="responseBytesMax">The size of the largest frame that the client accepts.</param>
+    public ClientConnection(Stream stream, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int responseBytesMax)
     {
         _memory = memory;
         _readMemory = readMemory;
@@ -86,11 +86,11 @@ internal sealed partial class ClientConnection : IFlushable
         _services = services;
         _service = services.Served().StoreService!;
         _options = options;
-        _frameBytesMax = answerBytesMax;
+        _frameBytesMax = responseBytesMax;
         _writeBatch = WriteBatch;
         _commands = new PendingCommands(this);
-        _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
-        _answers = new ResponseExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
+        _responseBytesMax = Math.Min(responseBytesMax, options.ClientFrameBytesMax);
+        _responses = new ResponseExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
     }
 
     /// <summary>The node that serves the connection.</summary>
@@ -100,7 +100,7 @@ internal sealed partial class ClientConnection : IFlushable
     private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
     /// <summary>Whether the reading task must wait before it accepts another request. If memory is short, a client may have fewer reads in progress.</summary>
-    private bool MustWait => (!_answers.HasCapacity || IsBusyStranger || !TryHoldReads(0)) && !_answers.IsClosed;
+    private bool MustWait => (!_responses.HasCapacity || IsBusyStranger || !TryHoldReads(0)) && !_responses.IsClosed;
 
     /// <summary>
     /// Serves the connection until the client closes it, or sends something that is not a valid request. In the latter case, the result describes the problem.
@@ -108,7 +108,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// </summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
-        Login?.Use.HasOpenRequests = () => _answers.InFlight > 0 || _watches is { HasOpen: true };
+        Login?.Use.HasOpenRequests = () => _responses.InFlight > 0 || _watches is { HasOpen: true };
         Task writing = WriteAsync();
         try
         {
@@ -118,9 +118,9 @@ internal sealed partial class ClientConnection : IFlushable
         {
             // What follows may run application code, so leave the event loop.
             if (Poller.IsOnLoop) await Task.Yield();
-            if (_watchesMembers) _services.Members.Changed -= _answers.Wake;
+            if (_watchesMembers) _services.Members.Changed -= _responses.Wake;
             _memory.Release(ref _requestShare);
-            _answers.Close();
+            _responses.Close();
             _stream.Dispose();
             await Task.WhenAll(writing, _watches?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             _serviceReads?.Cancel();
@@ -132,7 +132,7 @@ internal sealed partial class ClientConnection : IFlushable
     {
         using var reader = new FrameReader(_stream, _options.ClientFrameBytesMax, received.Span, ByteBudget.FreeBytes);
         using var slow = new CancellationTokenSource();
-        using CancellationTokenRegistration hangUp = slow.Token.Register(_answers.Close);
+        using CancellationTokenRegistration hangUp = slow.Token.Register(_responses.Close);
         int turns = 0;
         do
         {
@@ -142,8 +142,8 @@ internal sealed partial class ClientConnection : IFlushable
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
-                while (MustWait) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
-                if (_answers.IsClosed) return null;
+                while (MustWait) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
+                if (_responses.IsClosed) return null;
                 if (Login is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
@@ -180,8 +180,8 @@ internal sealed partial class ClientConnection : IFlushable
         if (!isOfStore && kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
         using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
-        while (MustWait) await _answers.WaitForCapacityAsync().ConfigureAwait(false);
-        _answers.OnRequest();
+        while (MustWait) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
+        _responses.OnRequest();
         if (!admission.IsAllowed && kind != MessageKind.ClientCommand) _ = _service.Access.Reject(Caller, admission, LongRequest);
         (ReadStatus status, WatchEnd end, RequestOutcome outcome) = admission switch
         {
@@ -223,7 +223,7 @@ internal sealed partial class ClientConnection : IFlushable
 
     private void OnCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload)
     {
-        _answers.OnRequest();
+        _responses.OnRequest();
         Spans?.StartWrite(id, payload);
         ReadOnlySpan<byte> withoutSession = payload[Math.Min(payload.Length, SessionEnvelope.HeaderSize)..];
         PendingCommand command = BeginCommand(id, StoreMethods.Native.OfCommand(withoutSession));
@@ -255,7 +255,7 @@ internal sealed partial class ClientConnection : IFlushable
     {
         if (NamesNoSession(payload.Span))
         {
-            AnswerHere(command, CommandStatus.SessionExpired);
+            RespondLocally(command, CommandStatus.SessionExpired);
             return;
         }
 
@@ -277,7 +277,7 @@ internal sealed partial class ClientConnection : IFlushable
 
         // A transaction's reply can exceed the smallest frame limit that a client may specify, and that must not make the event loop fail.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
-        _answers.Add(new ClientResult(id, fits ? status : CommandStatus.Unknown, leader), fits ? reply : default);
+        _responses.Add(new ClientResult(id, fits ? status : CommandStatus.Unknown, leader), fits ? reply : default);
         if (_isDirty) return;
         _isDirty = true;
         _services.Loop.FlushAfterPass(this);
@@ -287,15 +287,15 @@ internal sealed partial class ClientConnection : IFlushable
     void IFlushable.Flush()
     {
         _isDirty = false;
-        _answers.Flush();
+        _responses.Flush();
     }
 
     private void WatchMembers()
     {
-        if (_watchesMembers || FrameFormat.PayloadBytesMax(_answerBytesMax) < ClientMembers.ExtraBytesMax) return;
+        if (_watchesMembers || FrameFormat.PayloadBytesMax(_responseBytesMax) < ClientMembers.ExtraBytesMax) return;
         _watchesMembers = true;
-        _services.Members.Changed += _answers.Wake;
-        _answers.Wake();
+        _services.Members.Changed += _responses.Wake;
+        _responses.Wake();
     }
 
     /// <summary>
@@ -304,16 +304,16 @@ internal sealed partial class ClientConnection : IFlushable
     private static RequestOutcome OutcomeOf(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply) =>
         RequestOutcomes.Of(status, command.Method == StoreMethods.Native.Session ? default : reply);
 
-    private void AnswerHere(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply = default, RequestOutcome? outcome = null)
+    private void RespondLocally(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply = default, RequestOutcome? outcome = null)
     {
         ulong id = command.Id;
         EndCommand(command, outcome ?? OutcomeOf(command, status, reply), _service.Now, reply.Length);
         _spans?.EndWrite(id, status, _services.Loop.Counters.Leader, reply);
-        _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), ForClient(status, reply));
-        _answers.Wake();
+        _responses.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), ForClient(status, reply));
+        _responses.Wake();
     }
 
-    private void Reject(PendingCommand command, Rejection rejection) => AnswerHere(command, rejection.Status, rejection.At(Node).Encode());
+    private void Reject(PendingCommand command, Rejection rejection) => RespondLocally(command, rejection.Status, rejection.At(Node).Encode());
 
     /// <summary>
     /// Returns the reply in a form that the client can read. A rejection is still definite without its cause, so a cause that exceeds the client's frame limit
@@ -361,7 +361,7 @@ public sealed record ClientServices(
     internal StoreService? StoreService { get; init; }
 
     /// <summary>Executes a read of one of the application's services, once it has been confirmed. If it is null, such a read is not a valid request.</summary>
-    internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceResponse>>? AnswerServiceRead { get; init; }
+    internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceResponse>>? HandleServiceRead { get; init; }
 
     /// <summary>
     /// Returns these services, with a request service for gets and scans added if they have none. That service's audit records are never read.

@@ -108,7 +108,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             foreach (ulong id in _watches.Keys) MessageEncoder.Write(frames, new ClientWatchHistory(id, now));
         }
 
-        int answers = 0;
+        int responseCount = 0;
         for (int before = frames.Length; frames.Length - before < TurnBytes && _queue.TryDequeue(out Output next);)
         {
             if (next.Batch is not null)
@@ -125,11 +125,11 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             else
             {
                 MessageEncoder.Write(frames, new ClientWatchHistory(next.Watch.Id, _toldHistory));
-                answers++;
+                responseCount++;
             }
         }
 
-        return answers;
+        return responseCount;
     }
 
     private static Ending EndingOf(Exception error) => error switch

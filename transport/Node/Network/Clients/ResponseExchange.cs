@@ -11,9 +11,9 @@ namespace DEngine.Network.Clients;
 /// Passes responses from the event loop, and from the task that reads requests, to the task that writes them to a client. Complete responses accumulate in one
 /// buffer while the other buffer is being sent. Reads that are ready to be served wait in a queue, and the writing task serves them.
 /// </summary>
-/// <param name="answerBytesMax">The size of the largest frame that the client accepts.</param>
+/// <param name="responseBytesMax">The size of the largest frame that the client accepts.</param>
 /// <param name="inFlightMax">The number of requests that may be in progress before no more are read.</param>
-internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int inFlightMax)
+internal sealed class ResponseExchange<TRead, TThreads>(int responseBytesMax, int inFlightMax)
     where TRead : class
     where TThreads : struct, IThreads
 {
@@ -27,9 +27,9 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     private readonly AsyncSignal<TThreads> _room = new();
     private readonly Queue<TRead> _servable = new();
     private readonly Stack<TRead> _spares = new();
-    private FrameBuffer _pending = new(answerBytesMax);
-    private FrameBuffer _sending = new(answerBytesMax);
-    private int _pendingAnswers;
+    private FrameBuffer _pending = new(responseBytesMax);
+    private FrameBuffer _sending = new(responseBytesMax);
+    private int _pendingResponses;
     private int _inFlight;
     private bool _isClosed;
 
@@ -85,7 +85,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
         using (_gate.Hold())
         {
             MessageEncoder.Write(_pending, result, new(reply));
-            _pendingAnswers++;
+            _pendingResponses++;
         }
     }
 
@@ -111,15 +111,15 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     }
 
     /// <summary>Returns the buffer to send next, to which the caller may add. It is valid until the next call. Only the writing task calls it.</summary>
-    /// <param name="answers">The number of responses in the buffer.</param>
-    public FrameBuffer Take(out int answers)
+    /// <param name="responses">The number of responses in the buffer.</param>
+    public FrameBuffer Take(out int responses)
     {
         using (_gate.Hold())
         {
-            if (_sending.Length > BufferBytesKept) _sending = new FrameBuffer(answerBytesMax);
+            if (_sending.Length > BufferBytesKept) _sending = new FrameBuffer(responseBytesMax);
             _sending.Reset();
             (_pending, _sending) = (_sending, _pending);
-            (answers, _pendingAnswers) = (_pendingAnswers, 0);
+            (responses, _pendingResponses) = (_pendingResponses, 0);
         }
 
         return _sending;
@@ -132,10 +132,10 @@ internal sealed class ResponseExchange<TRead, TThreads>(int answerBytesMax, int 
     }
 
     /// <summary>Records that this many responses have been sent. Only the writing task calls it.</summary>
-    public void OnSent(int answers)
+    public void OnSent(int responses)
     {
         TThreads.Step();
-        Interlocked.Add(ref _inFlight, -answers);
+        Interlocked.Add(ref _inFlight, -responses);
         _room.Set();
     }
 

@@ -33,10 +33,10 @@ internal sealed class PeerLink
     private readonly HashSet<HandshakeStatus> _rejections = [];
     private readonly Dictionary<string, int> _tlsFailures = [];
     private volatile ClientHello _hello;
-    private volatile ServerHello? _answer;
+    private volatile ServerHello? _serverHello;
     private volatile IReadOnlyList<string> _addresses = [];
     private volatile string _address = "";
-    private volatile string? _answeredAt;
+    private volatile string? _connectedAddress;
     private volatile bool _isAsked;
     private volatile CancellationTokenSource? _sending;
     private volatile string? _silence;
@@ -89,10 +89,10 @@ internal sealed class PeerLink
     /// <summary>
     /// The directory stamp that the peer sent when the current connection was made, or the default value if there is no connection. Thread-safe.
     /// </summary>
-    public DirectoryStamp ConnectedTo => IsConnected && _answer is { } answer ? answer.Directory : default;
+    public DirectoryStamp ConnectedTo => IsConnected && _serverHello is { } serverHello ? serverHello.Directory : default;
 
     /// <summary>The address of the current connection, or null if there is none. Thread-safe.</summary>
-    public string? ConnectedAt => IsConnected ? _answeredAt : null;
+    public string? ConnectedAt => IsConnected ? _connectedAddress : null;
 
     /// <summary>
     /// Sets the addresses at which the peer is dialed, in order. An existing connection is kept unless its address has been removed, or a new address now comes
@@ -124,7 +124,7 @@ internal sealed class PeerLink
     /// The incarnation of the peer that responded when its address was last dialed (Z4). It is <see cref="Incarnation.None"/> if none did, and
     /// <see cref="Incarnation.NotAsked"/> before the first attempt. Thread-safe.
     /// </summary>
-    public Incarnation RespondingIncarnation => _answer?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
+    public Incarnation RespondingIncarnation => _serverHello?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
 
     /// <summary>
     /// Called when a process has connected to this node as the peer. Ends any backoff delay. If a different incarnation of the directory responded at the
@@ -133,7 +133,7 @@ internal sealed class PeerLink
     /// </summary>
     public void OnSeen(in DirectoryStamp said)
     {
-        if (_answer is { } answer && answer.Directory.Incarnation != said.Incarnation) Renew();
+        if (_serverHello is { } serverHello && serverHello.Directory.Incarnation != said.Incarnation) Renew();
         Nudge();
     }
 
@@ -213,21 +213,21 @@ internal sealed class PeerLink
         try
         {
             EstablishedConnection greeted = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
-            ServerHello answer = greeted.Answer;
+            ServerHello serverHello = greeted.ServerHello;
             using (greeted.Stream)
             {
-                if (answer.Node == Peer && answer.ClusterId == _hello.ClusterId) _onHandshake?.Invoke(Peer, answer.Directory);
-                accepted = answer.Status == HandshakeStatus.Ok;
+                if (serverHello.Node == Peer && serverHello.ClusterId == _hello.ClusterId) _onHandshake?.Invoke(Peer, serverHello.Directory);
+                accepted = serverHello.Status == HandshakeStatus.Ok;
                 if (!accepted)
                 {
-                    ReportRejection(answer);
+                    ReportRejection(serverHello);
                     return false;
                 }
 
-                _answer = answer;
-                _answeredAt = _address;
+                _serverHello = serverHello;
+                _connectedAddress = _address;
                 using Stream stream = Adopt(greeted.Stream);
-                await SendUntilLostAsync(stream, greeting, answer.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
+                await SendUntilLostAsync(stream, greeting, serverHello.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (TlsException error)
@@ -242,7 +242,7 @@ internal sealed class PeerLink
         finally
         {
             // The last accepted handshake stays valid until the address has been dialed again, because only the connection may have failed, and not the peer.
-            if (!accepted) _answer = null;
+            if (!accepted) _serverHello = null;
             _isAsked = true;
         }
 
@@ -350,8 +350,8 @@ internal sealed class PeerLink
         if ((_tlsFailures[reason] = _tlsFailures.GetValueOrDefault(reason) + 1) == 2) _observer?.OnPeerLost(Peer, _address, reason);
     }
 
-    private void ReportRejection(ServerHello answer)
+    private void ReportRejection(ServerHello serverHello)
     {
-        if (_rejections.Add(answer.Status)) _observer?.OnPeerRefuses(Peer, _address, answer);
+        if (_rejections.Add(serverHello.Status)) _observer?.OnPeerRefuses(Peer, _address, serverHello);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class SilenceDetector(bool carriesHeartbeats)
     /// <summary>Records that a frame has arrived from the peer, over any connection.</summary>
     public void OnHeard(MessageKind kind)
     {
-        if (_hasReceipts || !IsAnswer(kind)) return;
+        if (_hasReceipts || !IsResponse(kind)) return;
         lock (_gate) (_hasAsked, _silentTicks, _doublings) = (false, 0, 0);
     }
 
@@ -81,7 +81,7 @@ internal sealed class SilenceDetector(bool carriesHeartbeats)
         : kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest or MessageKind.AppendRequest or MessageKind.SnapshotChunk
             or MessageKind.ReadIndexRequest or MessageKind.ForwardedCommand;
 
-    private bool IsAnswer(MessageKind kind) => carriesHeartbeats
+    private bool IsResponse(MessageKind kind) => carriesHeartbeats
         ? kind is MessageKind.HeartbeatResponse
         : kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm or MessageKind.AppendAccepted or MessageKind.AppendRejected
             or MessageKind.SnapshotProgress or MessageKind.ReadIndexResponse or MessageKind.ForwardedResult or MessageKind.IdentityNotice;

@@ -35,12 +35,12 @@ internal interface IPendingRead : IReadReceiver
 /// The result of a read: either the record of a get, which is null if the key is absent, or the response to a query. A get with a scope may have a response
 /// too.
 /// </summary>
-internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse? Answer)
+internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse? Response)
 {
-    public RequestOutcome Outcome => RequestOutcomes.Of(Answer?.Status ?? StoreStatus.Ok);
+    public RequestOutcome Outcome => RequestOutcomes.Of(Response?.Status ?? StoreStatus.Ok);
 
     /// <summary>The entry of a get, or null if the key is absent or its page is unread.</summary>
-    public KeyValueEntry? Entry => Answer?.Pages[0].Entries is [var entry] ? entry : Record?.ToEntry();
+    public KeyValueEntry? Entry => Response?.Pages[0].Entries is [var entry] ? entry : Record?.ToEntry();
 
     /// <summary>The total size of the result's keys and values.</summary>
     public long Bytes
@@ -48,9 +48,9 @@ internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse
         get
         {
             long bytes = Record is null ? 0 : Record.Key.Length + Record.Value.Length;
-            for (int page = 0; page < (Answer?.Pages.Count ?? 0); page++)
+            for (int page = 0; page < (Response?.Pages.Count ?? 0); page++)
             {
-                IReadOnlyList<KeyValueEntry> entries = Answer!.Pages[page].Entries;
+                IReadOnlyList<KeyValueEntry> entries = Response!.Pages[page].Entries;
                 for (int i = 0; i < entries.Count; i++) bytes += entries[i].Key.Length + entries[i].Value.Length;
             }
 
@@ -104,7 +104,7 @@ internal sealed class PendingQuery<T>(
     void IReadReceiver.OnReadResult(ReadStatus status)
     {
         _status = status;
-        service.Answers.Add(this);
+        service.Responses.Add(this);
     }
 
     public void OnDecided(ReadStatus status)
@@ -180,7 +180,7 @@ internal sealed class PendingQuery<T>(
         return true;
     }
 
-    private void AskAgain() => service.Answers.Post(this);
+    private void AskAgain() => service.Responses.Post(this);
 
     private DEngineException ErrorOf(ReadStatus status) => status switch
     {

@@ -96,7 +96,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         if (form.Machine is null) Span?.SetReply(reply);
         _replied = outcome == OperationOutcome.Applied ? RequestOutcomes.OfReply(reply) : RequestOutcome.InvalidRequest;
         if (IndexToAwait(reply) is > 0 and var index) service.Unapplied.Add(this, index);
-        else service.Answers.Add(this);
+        else service.Responses.Add(this);
     }
 
     bool IUnappliedWrite.CanWait(TimeSpan now) => now < Deadline && !CancellationToken.IsCancellationRequested;
@@ -104,7 +104,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IUnappliedWrite.OnReleased(bool isApplied)
     {
         _isUnapplied = !isApplied;
-        service.Answers.Add(this);
+        service.Responses.Add(this);
     }
 
     void IAbandonable.Abandon() => GiveUp();
@@ -125,7 +125,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         service.Loop.Cancel(this);
 
         // The loop may hang between its decision and the end of its pass.
-        service.Answers.RequestThread();
+        service.Responses.RequestThread();
         TimerThread.Shared.Once(CancelPatience, static write => ((PendingWrite<T>)write!).GiveUp(), this);
     }
 

@@ -11,14 +11,14 @@ namespace DEngine.Network.Service;
 internal sealed class ResponseQueue : IThreadPoolWorkItem
 {
     /// <summary>After this many responses, the thread returns to the thread pool, which has other work too.</summary>
-    private const int AnswersInTurnMax = 256;
+    private const int ResponsesPerTurnMax = 256;
 
     private const int StandInsMax = 16;
 
     private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StandInIdleTime = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<IDecidedResponse> _answers = new();
+    private readonly ConcurrentQueue<IDecidedResponse> _responses = new();
     private readonly object _standInGate = new();
     private bool _isDirty;
     private int _isThreadRequested;
@@ -29,9 +29,9 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     private IDecidedResponse? _oldest;
 
     /// <summary>Queues a response. Call it only on the event loop, and call <see cref="Flush"/> afterwards.</summary>
-    public void Add(IDecidedResponse answer)
+    public void Add(IDecidedResponse response)
     {
-        _answers.Enqueue(answer);
+        _responses.Enqueue(response);
         _isDirty = true;
     }
 
@@ -44,9 +44,9 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     }
 
     /// <summary>Queues a response, and starts delivering it. Thread-safe.</summary>
-    public void Post(IDecidedResponse answer)
+    public void Post(IDecidedResponse response)
     {
-        _answers.Enqueue(answer);
+        _responses.Enqueue(response);
         RequestThread();
     }
 
@@ -63,16 +63,16 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     {
         // This is a full fence, so a response that is added from here on is either found below, or gets its own thread.
         Interlocked.Exchange(ref _isThreadRequested, 0);
-        RunAnswers();
+        DeliverResponses();
     }
 
-    private void RunAnswers()
+    private void DeliverResponses()
     {
-        for (int left = AnswersInTurnMax; left > 0 && _answers.TryDequeue(out IDecidedResponse? answer); left--)
+        for (int left = ResponsesPerTurnMax; left > 0 && _responses.TryDequeue(out IDecidedResponse? response); left--)
         {
             // This response may involve a long read, which must not delay the others.
-            if (Volatile.Read(ref _isThreadRequested) == 0 && !_answers.IsEmpty) RequestThread();
-            answer.Run();
+            if (Volatile.Read(ref _isThreadRequested) == 0 && !_responses.IsEmpty) RequestThread();
+            response.Run();
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
 
     private void Look()
     {
-        _answers.TryPeek(out IDecidedResponse? first);
+        _responses.TryPeek(out IDecidedResponse? first);
         if (first is not null && first == _oldest && Volatile.Read(ref _standIns) < StandInsMax)
         {
             Interlocked.Increment(ref _standIns);
@@ -91,7 +91,7 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
 
         // This is a full fence, so a response that is added from here on is either found below, or sets the timer itself.
         Interlocked.Exchange(ref _isWatched, 0);
-        if (!_answers.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
+        if (!_responses.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
     }
 
     /// <summary>
@@ -103,8 +103,8 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
         bool hasWork = true;
         while (hasWork)
         {
-            RunAnswers();
-            lock (_standInGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_answers.IsEmpty || Monitor.Wait(_standInGate, StandInIdleTime));
+            DeliverResponses();
+            lock (_standInGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_responses.IsEmpty || Monitor.Wait(_standInGate, StandInIdleTime));
         }
 
         Interlocked.Decrement(ref _standIns);

@@ -38,7 +38,7 @@ internal sealed class StoreService
         Access = new AccessGate(loop, CatchUpAsync, audit);
         Rates = new RequestRates(this);
         loop.LoginProofs.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        loop.OnFlushResponses += FlushAnswers;
+        loop.OnFlushResponses += FlushResponses;
     }
 
     public NodeLoop Loop { get; }
@@ -49,7 +49,7 @@ internal sealed class StoreService
 
     public RequestErrors Errors { get; }
 
-    public ResponseQueue Answers { get; } = new();
+    public ResponseQueue Responses { get; } = new();
 
     public UnappliedWrites Unapplied { get; } = new();
 
@@ -212,7 +212,7 @@ internal sealed class StoreService
                 null => null,
                 StoreQuery.Ranges or StoreQuery.Evaluate or StoreQuery.Scan when scope is not null => scope.Execute(request.Query),
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
-                StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
+                StoreQuery.Users users => QueryUsers(caller, users, Access.State),
                 StoreQuery.RevisionAt or StoreQuery.TimeOf => Loop.Times.Query((Store ?? throw RequestErrors.NoStore()).Newest, request.Query, Now),
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Execute),
             });
@@ -229,10 +229,10 @@ internal sealed class StoreService
     /// </summary>
     public ReadStatus? FinishRead(IPendingRead read, in ReadResult result)
     {
-        Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Answer) : default;
-        AfterRead next = admission.After(result.Answer, read.Consistency);
-        if (next == AfterRead.ReadAgain && read.Request.StaysLocal && result.Answer!.Status == StoreStatus.FutureRevision) return ReadStatus.Ready;
-        if (next != AfterRead.ReadAgain) return next == AfterRead.Answer ? ReadStatus.Ready : Reject(read, admission.Verdict);
+        Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Response) : default;
+        AfterRead next = admission.After(result.Response, read.Consistency);
+        if (next == AfterRead.ReadAgain && read.Request.StaysLocal && result.Response!.Status == StoreStatus.FutureRevision) return ReadStatus.Ready;
+        if (next != AfterRead.ReadAgain) return next == AfterRead.Respond ? ReadStatus.Ready : Reject(read, admission.Verdict);
         read.Consistency = ReadConsistency.Linearizable;
         Confirm(read);
         return null;
@@ -242,13 +242,13 @@ internal sealed class StoreService
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
-    private static StoreResponse AnswerUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
+    private static StoreResponse QueryUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
         new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights), query) };
 
-    private void FlushAnswers()
+    private void FlushResponses()
     {
         if (!Unapplied.IsEmpty) Unapplied.Release(AppliedIndex, Loop.IsClosed, Now);
-        Answers.Flush();
+        Responses.Flush();
     }
 
     /// <summary>

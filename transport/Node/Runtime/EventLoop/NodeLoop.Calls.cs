@@ -39,11 +39,11 @@ public sealed partial class NodeLoop
 
             try
             {
-                T answer = function(node, now);
+                T response = function(node, now);
 
                 // Ensure that the counters which the caller reads next are no older than this result.
                 Counters.Update(node);
-                result.SetResult(answer);
+                result.SetResult(response);
             }
             catch (Exception error)
             {

@@ -50,11 +50,11 @@ public sealed partial class NodeLoop
     /// <summary>
     /// Abandons the pending requests after a stop has given up waiting for the loop, so that their callers do not keep waiting for it either.
     /// </summary>
-    /// <param name="answered">The requests that have left the reply table, but still wait for the loop.</param>
-    internal void ReleaseCallers(IEnumerable<IAbandonable?> answered)
+    /// <param name="completed">The requests that have left the reply table, but still wait for the loop.</param>
+    internal void ReleaseCallers(IEnumerable<IAbandonable?> completed)
     {
         if (_ended.Task.IsCompleted) return;
-        IEnumerable<object?> receivers = _inbox.PeekReceivers().Concat(_body.PeekReceivers()).Concat(answered);
+        IEnumerable<object?> receivers = _inbox.PeekReceivers().Concat(_body.PeekReceivers()).Concat(completed);
         foreach (IAbandonable receiver in receivers.OfType<IAbandonable>()) receiver.Abandon();
     }
 

@@ -31,8 +31,8 @@ internal static class AccessCommands
                 DEngineClient client = options.Connect(parsed);
                 await using (client.ConfigureAwait(false))
                 {
-                    AccessOutput answer = await run(client.Auth, parsed, cancellationToken).ConfigureAwait(false);
-                    foreach (string line in options.IsJson(parsed) ? [answer.Json.ToJsonString(Readable)] : answer.Lines) terminal.Out.WriteLine(line);
+                    AccessOutput response = await run(client.Auth, parsed, cancellationToken).ConfigureAwait(false);
+                    foreach (string line in options.IsJson(parsed) ? [response.Json.ToJsonString(Readable)] : response.Lines) terminal.Out.WriteLine(line);
                     return ExitCode.Done;
                 }
             }

@@ -20,50 +20,50 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ClusterResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ClusterResponseBody)!;
-        string leader = answer.Leader is { } known ? $"node {known.Id} at {known.Address}" : "none";
-        Terminal.Out.WriteLine($"leader {leader}, term {answer.Term}");
+        ClusterResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.ClusterResponseBody)!;
+        string leader = response.Leader is { } known ? $"node {known.Id} at {known.Address}" : "none";
+        Terminal.Out.WriteLine($"leader {leader}, term {response.Term}");
         Terminal.Out.WriteLine(
-            $"as node {answer.NodeId} sees it: committed {answer.CommitIndex}, applied {answer.AppliedIndex}, last {answer.LastIndex}, durable {answer.DurableIndex}");
-        Terminal.Out.WriteLine($"its log begins at {answer.FirstIndex}, its newest snapshot ends at {answer.SnapshotIndex}; feature level {answer.FeatureLevel}");
-        if (answer.Recovering is { } reason)
+            $"as node {response.NodeId} sees it: committed {response.CommitIndex}, applied {response.AppliedIndex}, last {response.LastIndex}, durable {response.DurableIndex}");
+        Terminal.Out.WriteLine($"its log begins at {response.FirstIndex}, its newest snapshot ends at {response.SnapshotIndex}; feature level {response.FeatureLevel}");
+        if (response.Recovering is { } reason)
             Terminal.Out.WriteLine(
                 $"it is recovering ({reason}): it has lost entries that it acknowledged, and does not vote or count toward a quorum until it has caught up");
-        if (answer.Standing is { } standing && standing != EngineStatus.MemberStanding)
+        if (response.Standing is { } standing && standing != EngineStatus.MemberStanding)
             Terminal.Out.WriteLine($"THIS NODE DOES NOT COUNT AS A MEMBER ({standing}): it neither votes nor serves requests, "
                 + "and may know nothing about the cluster; query another node with --endpoints, and see docs/operating/recovery.md");
-        Terminal.Out.WriteLine($"its state has digest {answer.Digest ?? "-"}; a majority has confirmed its state up to entry {answer.ConfirmedDigestIndex}");
-        if (answer.DoubtIndex > 0)
-            Terminal.Out.WriteLine($"THIS NODE HAS DIVERGED from another node at entry {answer.DoubtIndex}, "
+        Terminal.Out.WriteLine($"its state has digest {response.Digest ?? "-"}; a majority has confirmed its state up to entry {response.ConfirmedDigestIndex}");
+        if (response.DoubtIndex > 0)
+            Terminal.Out.WriteLine($"THIS NODE HAS DIVERGED from another node at entry {response.DoubtIndex}, "
                 + "and serves no requests until a majority has decided which state is correct");
-        if (answer.BackupAgeSeconds >= 0)
+        if (response.BackupAgeSeconds >= 0)
             Terminal.Out.WriteLine("the archive "
-                + $"{(answer.BackupRevision > 0 ? $"reaches revision {answer.BackupRevision}" : "has no known restore point yet")}, "
-                + $"and is {answer.BackupAgeSeconds} s behind");
-        if (answer.BackupLeftBehind is { } lineage)
+                + $"{(response.BackupRevision > 0 ? $"reaches revision {response.BackupRevision}" : "has no known restore point yet")}, "
+                + $"and is {response.BackupAgeSeconds} s behind");
+        if (response.BackupLeftBehind is { } lineage)
             Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster started with, in lineage {lineage}. See docs/operating/runbook.md");
-        if (answer.BackupProblem is { } late)
+        if (response.BackupProblem is { } late)
             Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
-        foreach (FailedMigrationResponseBody database in answer.FailedMigrations ?? [])
+        foreach (FailedMigrationResponseBody database in response.FailedMigrations ?? [])
             Terminal.Out.WriteLine($"A MIGRATION OF {database.Name} HAS FAILED: its schema is at version {database.SchemaVersion} instead of "
                 + $"{database.Version}. See `dengine machine list`");
-        foreach (AlertResponseBody alert in answer.CriticalAlerts ?? [])
-            Terminal.Out.WriteLine($"CRITICAL ON NODE {answer.NodeId}: {alert.Message} Look up {alert.Name} in docs/operating/runbook.md");
-        Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
-        int width = answer.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
+        foreach (AlertResponseBody alert in response.CriticalAlerts ?? [])
+            Terminal.Out.WriteLine($"CRITICAL ON NODE {response.NodeId}: {alert.Message} Look up {alert.Name} in docs/operating/runbook.md");
+        Terminal.Out.WriteLine($"the members as node {response.MembersSeenBy} sees them:");
+        int width = response.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
         Terminal.Out.WriteLine($"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
-        foreach (MemberResponseBody member in answer.Members)
+        foreach (MemberResponseBody member in response.Members)
         {
             Terminal.Out.WriteLine(
                 $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
                 + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
 
-        foreach (MemberResponseBody member in answer.Members)
+        foreach (MemberResponseBody member in response.Members)
         {
             if (member.CatchUpStage is { } stage) Terminal.Out.WriteLine($"node {member.Id} is catching up: {Describe(stage)}");
             if (member.Preference is null) continue;
-            Terminal.Out.WriteLine($"node {answer.MembersSeenBy} lists node {member.Id} as a preferred leader{DescribePreference(member)}");
+            Terminal.Out.WriteLine($"node {response.MembersSeenBy} lists node {member.Id} as a preferred leader{DescribePreference(member)}");
             if (member is { Preference: not "waiting", PreferenceDelayMs: { } left })
                 Terminal.Out.WriteLine($"  a transfer has suspended the preference for another {(left + 59_999) / 60_000} min; `dengine transfer {member.Id}` ends that");
         }

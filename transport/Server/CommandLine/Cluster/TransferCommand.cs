@@ -21,8 +21,8 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        TransferResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.TransferResponseBody)!;
-        Terminal.Out.WriteLine((parsed.GetValue(_node) ?? answer.Leader?.Id) is { } leader
+        TransferResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.TransferResponseBody)!;
+        Terminal.Out.WriteLine((parsed.GetValue(_node) ?? response.Leader?.Id) is { } leader
             ? $"node {leader} is now the leader"
             : "leadership was transferred; the new leader is not known yet");
         return ExitCode.Done;

@@ -14,9 +14,9 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        UpgradeResponseBody answer = Read(body);
-        Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the highest that all its nodes support");
-        return WhyHeldBack(answer) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
+        UpgradeResponseBody response = Read(body);
+        Terminal.Out.WriteLine($"the cluster is at feature level {response.FeatureLevel}, the highest that all its nodes support");
+        return WhyHeldBack(response) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
     }
 
     protected override int ExitCodeOf(byte[] body) => WhyHeldBack(Read(body)) is null ? ExitCode.Done : ExitCode.No;
@@ -24,12 +24,12 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
     private static UpgradeResponseBody Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeResponseBody)!;
 
     /// <returns>The reason why the feature level cannot be higher, or null if no member holds it back and it is at least this release's newest level.</returns>
-    private static string? WhyHeldBack(UpgradeResponseBody answer)
+    private static string? WhyHeldBack(UpgradeResponseBody response)
     {
-        if (answer.HeldBackBy is [_, ..] older)
+        if (response.HeldBackBy is [_, ..] older)
             return $"node {string.Join(", ", older)} runs an older version, which prevents a higher feature level: "
                 + "update that node, and run 'dengine upgrade' again";
-        if (Version.Parse(answer.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
+        if (Version.Parse(response.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
         return $"a node runs an older version than DEngine {FeatureLevel.Newest}, which prevents a higher feature level: "
             + "update that node, and run 'dengine upgrade' again. "
             + "The leader's log identifies the node; if it identifies none, every node runs the older version";

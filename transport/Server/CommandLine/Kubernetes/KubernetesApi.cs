@@ -120,11 +120,11 @@ internal sealed class KubernetesApi : IDisposable
         request.Headers.Authorization = new("Bearer", (await File.ReadAllTextAsync($"{Account}/token", cancellationToken).ConfigureAwait(false)).Trim());
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, mediaType);
         using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        JsonNode? answer = response.Content.Headers.ContentType?.MediaType == Json
+        JsonNode? json = response.Content.Headers.ContentType?.MediaType == Json
             ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
             : null;
-        return response.IsSuccessStatusCode && answer is not null
-            ? answer
-            : throw new HttpRequestException($"{method} {path}: {(string?)answer?["message"] ?? response.ReasonPhrase}", inner: null, response.StatusCode);
+        return response.IsSuccessStatusCode && json is not null
+            ? json
+            : throw new HttpRequestException($"{method} {path}: {(string?)json?["message"] ?? response.ReasonPhrase}", inner: null, response.StatusCode);
     }
 }

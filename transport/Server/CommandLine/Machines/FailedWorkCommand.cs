@@ -37,18 +37,18 @@ internal abstract class FailedWorkCommand(Terminal terminal, string verb, string
 internal sealed class RetryFailedCommand(Terminal terminal)
     : FailedWorkCommand(terminal, "retry", "Retry a failed timer or external call result; exit code 1 if it fails again")
 {
-    protected override int Show(ParseResult parsed, byte[] body) => AnswerOf(body) switch
+    protected override int Show(ParseResult parsed, byte[] body) => ParseResponse(body) switch
     {
         { Succeeded: 0, FailedAgain: 0 } => FailForNone(parsed),
-        { FailedAgain: 0 } answer => Say($"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results"),
-        var answer => Terminal.Fail(ExitCode.No,
-            $"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results, and {answer.FailedAgain} failed again. "
+        { FailedAgain: 0 } response => Say($"{parsed.GetValue(Name)} applied {response.Succeeded} of its failed timers and call results"),
+        var response => Terminal.Fail(ExitCode.No,
+            $"{parsed.GetValue(Name)} applied {response.Succeeded} of its failed timers and call results, and {response.FailedAgain} failed again. "
             + $"`dengine machine log {parsed.GetValue(Name)}` shows why each one failed, and its new index, "
             + "which you can pass to `dengine machine retry` or `dengine machine drop`. "
             + $"A fix in a new version of the service takes effect only after `dengine machine raise {parsed.GetValue(Name)}`"),
     };
 
-    protected override int ExitCodeOf(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => ParseResponse(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
 }
 
 /// <summary>Implements <c>machine drop</c>.</summary>
@@ -56,9 +56,9 @@ internal sealed class DropFailedCommand(Terminal terminal)
     : FailedWorkCommand(terminal, "drop", "Discard a failed timer or external call result; the service never receives it")
 {
     protected override int Show(ParseResult parsed, byte[] body) =>
-        AnswerOf(body).Dropped is > 0 and var dropped
+        ParseResponse(body).Dropped is > 0 and var dropped
             ? Say($"{parsed.GetValue(Name)} dropped {dropped} of its failed timers and call results")
             : FailForNone(parsed);
 
-    protected override int ExitCodeOf(byte[] body) => AnswerOf(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;
+    protected override int ExitCodeOf(byte[] body) => ParseResponse(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;
 }

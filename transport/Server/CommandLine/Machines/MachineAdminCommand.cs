@@ -9,9 +9,9 @@ internal abstract class MachineAdminCommand(Terminal terminal, string path, bool
 {
     protected Argument<string> Name { get; } = MachineCommand.NameArgument();
 
-    protected static MachineAdminResponseBody AnswerOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineAdminResponseBody)!;
+    protected static MachineAdminResponseBody ParseResponse(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineAdminResponseBody)!;
 
-    protected static bool HasChanged(byte[] body) => AnswerOf(body).Changed == true;
+    protected static bool HasChanged(byte[] body) => ParseResponse(body).Changed == true;
 
     protected abstract MachineAdminRequest OrderOf(ParseResult parsed);
 

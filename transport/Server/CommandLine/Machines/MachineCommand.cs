@@ -121,7 +121,7 @@ internal static class MachineCommand
         {
             ClusterReply reply = await base.AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK) return reply;
-            if (AnswerOf(reply.Body).MigrationProblem is { } failure) Terminal.Warn(Shown(failure));
+            if (ParseResponse(reply.Body).MigrationProblem is { } failure) Terminal.Warn(Shown(failure));
             try
             {
                 if (await cluster.GetAsync("/machines", cancellationToken).ConfigureAwait(false) is { Status: HttpStatusCode.OK } listed)
@@ -145,11 +145,11 @@ internal static class MachineCommand
         protected override int Show(ParseResult parsed, byte[] body)
         {
             // After a halt, the state or schema may still be at the previous version.
-            if (ExitCodeOf(body) == ExitCode.Done) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
+            if (ExitCodeOf(body) == ExitCode.Done) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {ParseResponse(body).Version}");
             return ExitCodeOf(body);
         }
 
-        protected override int ExitCodeOf(byte[] body) => _halt is null && AnswerOf(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
+        protected override int ExitCodeOf(byte[] body) => _halt is null && ParseResponse(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
     }
 
     private sealed class Skip(Terminal terminal) : MachineAdminCommand(terminal, "/machines/skip")

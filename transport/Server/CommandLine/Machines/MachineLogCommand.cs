@@ -24,11 +24,11 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        var answer = ResponseFields.Parse(body);
-        ResponseFields[] commands = answer.List("commands");
+        var response = ResponseFields.Parse(body);
+        ResponseFields[] commands = response.List("commands");
         foreach (ResponseFields command in commands) Terminal.Out.WriteLine(LineOf(command));
-        if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has not applied any command to this state machine since the node started");
-        if (answer.Text("problem") is { } problem) Terminal.Warn(problem);
+        if (commands.Length == 0) Terminal.Warn($"node {response.Number("node_id")} has not applied any command to this state machine since the node started");
+        if (response.Text("problem") is { } problem) Terminal.Warn(problem);
         return ExitCodeOf(body);
     }
 

@@ -4,9 +4,9 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Machines;
 
 /// <summary>Prints the part of <c>machine show</c> that lists a service's pending and failed work, with the commands to run next.</summary>
-internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, string machine)
+internal sealed class ServiceWorkText(TextWriter output, ResponseFields response, string machine)
 {
-    private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
+    private string WithoutLeader => response.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
 
     public void Print(ResponseFields events)
     {
@@ -14,7 +14,7 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, 
         PrintCalls();
         string range = events.Number("count") == 0 ? "none" : $"{events.Number("count")}, from {events.Text("oldest")} to {events.Text("newest")}";
         output.WriteLine($"events: {range}; {events.Number("bytes")} of {events.Number("bytes_max")} bytes");
-        ResponseFields[] handlers = answer.List("handlers");
+        ResponseFields[] handlers = response.List("handlers");
         output.WriteLine(handlers.Length == 0 ? "handlers: none" : $"handlers{WithoutLeader}:");
         foreach (ResponseFields handler in handlers) PrintHandler(handler);
         PrintFailed();
@@ -39,7 +39,7 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, 
 
     private void PrintTimers()
     {
-        (long count, ResponseFields[] timers) = (answer.Number("timer_count"), answer.List("timers"));
+        (long count, ResponseFields[] timers) = (response.Number("timer_count"), response.List("timers"));
         output.WriteLine(count == 0 ? "timers: none" : $"timers: {count} pending{Listed(count, timers, "first")}");
         foreach (ResponseFields timer in timers)
         {
@@ -55,7 +55,7 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, 
 
     private void PrintCalls()
     {
-        (ResponseFields[] handlers, ResponseFields[] calls) = (answer.List("call_handlers"), answer.List("calls"));
+        (ResponseFields[] handlers, ResponseFields[] calls) = (response.List("call_handlers"), response.List("calls"));
         if (handlers.Length == 0) return;
         long count = handlers.Sum(handler => handler.Number("pending"));
         output.WriteLine(count == 0 ? "calls: none" : $"calls{WithoutLeader}: {count} pending{Listed(count, calls, "oldest")}");
@@ -86,10 +86,10 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, 
 
     private void PrintFailed()
     {
-        if (answer.FindNumber("dropped_timers") is > 0 and var dropped)
+        if (response.FindNumber("dropped_timers") is > 0 and var dropped)
             output.WriteLine($"dropped: {dropped} failed timers so far, because the limit on retained failures was reached");
-        if (answer.FindNumber("failed_count") is not (> 0 and var count)) return;
-        ResponseFields[] failed = answer.List("failed");
+        if (response.FindNumber("failed_count") is not (> 0 and var count)) return;
+        ResponseFields[] failed = response.List("failed");
         output.WriteLine($"failed: {count} kept{Listed(count, failed, "oldest")}");
         foreach (ResponseFields row in failed)
         {

@@ -36,17 +36,17 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        var answer = ResponseFields.Parse(body);
-        MachineResponseBody machine = answer.AsMachine();
+        var response = ResponseFields.Parse(body);
+        MachineResponseBody machine = response.AsMachine();
         MachineCommand.Print(Terminal.Out, machine);
-        ShowState(answer, machine);
-        if (answer.FindNumber("wal_bytes") is { } wal)
-            Terminal.Out.WriteLine($"size: {answer.FindNumber("bytes") ?? 0} bytes, and {wal} bytes in its write-ahead log");
-        else if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
-        if (answer.Is("handlers_are_held"))
-            Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} does not fire timers, run event handlers or make external calls. "
+        ShowState(response, machine);
+        if (response.FindNumber("wal_bytes") is { } wal)
+            Terminal.Out.WriteLine($"size: {response.FindNumber("bytes") ?? 0} bytes, and {wal} bytes in its write-ahead log");
+        else if (response.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
+        if (response.Is("handlers_are_held"))
+            Terminal.Out.WriteLine($"HELD: node {response.Number("node_id")} does not fire timers, run event handlers or make external calls. "
                 + "To resume them, remove handlers.hold and restart the node");
-        if (answer.Object("events") is { } events) new ServiceWorkText(Terminal.Out, answer, machine.Name).Print(events);
+        if (response.Object("events") is { } events) new ServiceWorkText(Terminal.Out, response, machine.Name).Print(events);
         return ExitCodeOf(body);
     }
 
@@ -78,19 +78,19 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         }
     }
 
-    private void ShowState(ResponseFields answer, MachineResponseBody machine)
+    private void ShowState(ResponseFields response, MachineResponseBody machine)
     {
-        if (answer.Excerpt("state") is not { } state)
+        if (response.Excerpt("state") is not { } state)
         {
-            Terminal.Out.WriteLine($"state: not shown. {answer.Text("state_problem")}");
+            Terminal.Out.WriteLine($"state: not shown. {response.Text("state_problem")}");
             return;
         }
 
-        string moment = machine.Problem is not null ? "where it has halted" : $"as of entry {answer.Number("applied_index")}";
-        Terminal.Out.WriteLine($"state at node {answer.Number("node_id")}, {moment}{(answer.Is("is_current") ? "" : " (the node may be behind)")}:");
+        string moment = machine.Problem is not null ? "where it has halted" : $"as of entry {response.Number("applied_index")}";
+        Terminal.Out.WriteLine($"state at node {response.Number("node_id")}, {moment}{(response.Is("is_current") ? "" : " (the node may be behind)")}:");
         bool isTooLong = Terminal.IsOutScreen && state.Length > ScreenStateLengthMax;
         Terminal.Out.WriteLine(isTooLong ? $"  {state[..(ScreenStateLengthMax - (char.IsLowSurrogate(state[ScreenStateLengthMax]) ? 1 : 0))]}…" : $"  {state}");
-        if (isTooLong || answer.Is("state_is_cut"))
+        if (isTooLong || response.Is("state_is_cut"))
             Terminal.Out.WriteLine($"  the state is truncated; to print all of it, run: dengine machine show {machine.Name} --state");
     }
 }

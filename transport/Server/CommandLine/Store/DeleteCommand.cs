@@ -39,10 +39,10 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ConditionalResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
-        if (!answer.Succeeded)
+        ConditionalResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
+        if (!response.Succeeded)
             return Terminal.Fail(ExitCode.No, "there is no such key");
-        Terminal.Out.WriteLine($"{(parsed.GetValue(_prefix) ? $"{answer.Deleted} " : "")}deleted, revision {answer.Revision}");
+        Terminal.Out.WriteLine($"{(parsed.GetValue(_prefix) ? $"{response.Deleted} " : "")}deleted, revision {response.Revision}");
         return ExitCode.Done;
     }
 

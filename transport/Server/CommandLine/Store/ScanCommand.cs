@@ -47,11 +47,11 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ScanResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ScanResponseBody)!;
-        foreach (EntryResponseBody entry in answer.Entries)
+        ScanResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.ScanResponseBody)!;
+        foreach (EntryResponseBody entry in response.Entries)
             entry.WriteLine(Terminal);
-        if (answer.More)
-            Terminal.Warn($"there are more keys; {Continuation(answer.Entries[^1])}");
+        if (response.More)
+            Terminal.Warn($"there are more keys; {Continuation(response.Entries[^1])}");
         return ExitCode.Done;
     }
 

@@ -35,10 +35,10 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ConditionalResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
-        if (!answer.Succeeded)
-            return Terminal.Fail(ExitCode.No, $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {answer.Revision})");
-        Terminal.Out.WriteLine($"swapped, revision {answer.Revision}");
+        ConditionalResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
+        if (!response.Succeeded)
+            return Terminal.Fail(ExitCode.No, $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {response.Revision})");
+        Terminal.Out.WriteLine($"swapped, revision {response.Revision}");
         return ExitCode.Done;
     }
 

@@ -35,16 +35,16 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        TxnResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.TxnResponseBody)!;
-        Terminal.Out.WriteLine($"{OutcomeOf(answer)}, revision {answer.Revision}");
-        Show(answer.Responses, indent: "");
-        if (answer.ValuesUnavailable)
+        TxnResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.TxnResponseBody)!;
+        Terminal.Out.WriteLine($"{OutcomeOf(response)}, revision {response.Revision}");
+        Show(response.Responses, indent: "");
+        if (response.ValuesUnavailable)
         {
             Terminal.Warn("the transaction was applied, but the values that it requested are unavailable: "
                 + "read the keys again, and do not retry the transaction");
         }
 
-        return answer.Succeeded ? ExitCode.Done : ExitCode.No;
+        return response.Succeeded ? ExitCode.Done : ExitCode.No;
     }
 
     protected override int ExitCodeOf(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
@@ -62,7 +62,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         }
     }
 
-    private static string OutcomeOf(TxnResponseBody answer) => answer.Succeeded ? "succeeded" : "failed";
+    private static string OutcomeOf(TxnResponseBody response) => response.Succeeded ? "succeeded" : "failed";
 
     private void Show(TxnStepResponseBody[] steps, string indent)
     {

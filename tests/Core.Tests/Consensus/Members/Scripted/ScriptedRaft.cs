@@ -93,10 +93,10 @@ internal sealed class ScriptedRaft : INetwork
     }
 
     /// <summary>Makes the leader start a round, to which these peers respond.</summary>
-    public void Beat(params ReadOnlySpan<uint> answering)
+    public void Beat(params ReadOnlySpan<uint> responding)
     {
         Tick(Options.HeartbeatInterval);
-        foreach (uint id in answering) Hear(id);
+        foreach (uint id in responding) Hear(id);
     }
 
     /// <summary>Returns whether the node requests pre-votes when its election timeout expires.</summary>

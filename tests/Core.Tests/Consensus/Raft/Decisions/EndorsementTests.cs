@@ -23,7 +23,7 @@ public sealed class EndorsementTests
     [InlineData("1 2 3 4", null)]
     [InlineData("1 2 3 4 5", null)]
     public void The_leader_responds_immediately_if_it_and_the_follower_are_a_majority(string members, long? index) =>
-        Assert.Equal(index, AnswerTo(Leading(Named with { Members = members }), follower: 2));
+        Assert.Equal(index, ResponseTo(Leading(Named with { Members = members }), follower: 2));
 
     [Theory]
     [InlineData("1 2 3 (4) (5)", MembershipTarget.Voter)]
@@ -32,15 +32,15 @@ public sealed class EndorsementTests
     {
         ScriptedRaft leader = Leading(Named with { Members = members });
         Assert.Equal(MembershipStatus.Proposed, leader.Raft.ChangeMembership([new(N4, target), new(new NodeId(5), target)], leader.Now));
-        Assert.Null(AnswerTo(leader.Pass(), follower: 2));
+        Assert.Null(ResponseTo(leader.Pass(), follower: 2));
     }
 
     [Fact]
     public void A_new_leader_commits_an_entry_first()
     {
         ScriptedRaft leader = Start(Named).Win().Sync();
-        Assert.Null(AnswerTo(leader, follower: 2));
-        Assert.Equal(4, AnswerTo(leader.Accepted(3), follower: 2));
+        Assert.Null(ResponseTo(leader, follower: 2));
+        Assert.Equal(4, ResponseTo(leader.Accepted(3), follower: 2));
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class EndorsementTests
     {
         ScriptedRaft leader = Leading(Named);
         leader.Peer(2).AbandonedAt = leader.Now;
-        Assert.Null(AnswerTo(leader, follower: 2));
+        Assert.Null(ResponseTo(leader, follower: 2));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class EndorsementTests
         ScriptedRaft leader = Leading(Named);
         leader.Raft.RequestRead(default, TimeSpan.MaxValue, leader.Now);
 
-        Assert.Equal(4, AnswerTo(leader.Pass(), follower: 2));
+        Assert.Equal(4, ResponseTo(leader.Pass(), follower: 2));
 
         Assert.False(leader.Pass().Raft.TryTakeRead(out _, out _));
         Assert.Equal((null, null), (leader.Raft.LeaseUntil, leader.Raft.TenureUntil(leader.Now)));
@@ -93,6 +93,6 @@ public sealed class EndorsementTests
 
     private static ReadIndexRequest Request(Endorsement word) => new(9, ReadConsistency.Linearizable) { Endorsement = word };
 
-    private static long? AnswerTo(ScriptedRaft leader, uint follower) =>
+    private static long? ResponseTo(ScriptedRaft leader, uint follower) =>
         leader.Raft.TryEndorsedRead(new NodeId(follower), Request(new Endorsement(3, DirectoryOf(follower))), out long index) ? index : null;
 }

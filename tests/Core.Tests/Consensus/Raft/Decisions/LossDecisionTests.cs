@@ -48,8 +48,8 @@ public sealed class LossDecisionTests
     public void When_all_have_reported_a_loss_a_node_that_is_or_may_be_a_voter_accepts_it_once(string committed, string logged, bool accepts)
     {
         ScriptedRaft node = Start(Lost with { Members = committed, Logged = (3, logged) });
-        RecoveryNotice answer = Ask(node);
-        RecoveryStage[] stages = [.. node.From(2, answer).Stages, .. node.From(3, answer).Stages, .. node.From(3, answer).Stages];
+        RecoveryNotice response = Ask(node);
+        RecoveryStage[] stages = [.. node.From(2, response).Stages, .. node.From(3, response).Stages, .. node.From(3, response).Stages];
         Assert.Equal(accepts ? [RecoveryStage.MajorityLost, RecoveryStage.LossAccepted] : [RecoveryStage.MajorityLost], stages);
     }
 
@@ -59,9 +59,9 @@ public sealed class LossDecisionTests
     public void Reports_are_not_evaluated_while_a_leader_is_protected_and_afterwards_only_if_they_are_fresh(bool areLate, bool accepts)
     {
         ScriptedRaft node = Start(Lost);
-        RecoveryNotice answer = Ask(node);
+        RecoveryNotice response = Ask(node);
         if (areLate) node.TimeOut();
-        Assert.False(node.HearLeader().From(2, answer).From(3, answer).Raft.Counts);
+        Assert.False(node.HearLeader().From(2, response).From(3, response).Raft.Counts);
         Assert.Equal(accepts, node.TimeOut().Raft.Counts);
     }
 
@@ -69,18 +69,18 @@ public sealed class LossDecisionTests
     public void Late_responses_that_nothing_was_committed_end_no_recovery_under_a_leader()
     {
         ScriptedRaft node = Start(Lost);
-        RecoveryNotice answer = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
-        Assert.True(node.HearLeader().From(2, answer).From(3, answer).Raft.IsRecovering);
+        RecoveryNotice response = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
+        Assert.True(node.HearLeader().From(2, response).From(3, response).Raft.IsRecovering);
     }
 
     [Fact]
     public void An_abandoned_node_evaluates_no_reports()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 });
-        RecoveryNotice answer = Ask(node);
+        RecoveryNotice response = Ask(node);
         node.Append(3, At(3, 3), 0).Wait(1000);
-        Assert.Empty(node.From(2, answer).Stages);
-        Assert.Empty(node.From(3, answer).Stages);
+        Assert.Empty(node.From(2, response).Stages);
+        Assert.Empty(node.From(3, response).Stages);
     }
 
     [Theory]
@@ -90,8 +90,8 @@ public sealed class LossDecisionTests
     public void A_quorum_of_known_members_that_holds_nothing_ends_the_recovery_of_any_node_but_a_stale_copy(RecoveryReason reason, bool isInitial, bool goesOn)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial });
-        RecoveryNotice answer = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
-        Assert.Equal(goesOn, node.From(2, answer).From(3, answer).Raft.IsRecovering);
+        RecoveryNotice response = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
+        Assert.Equal(goesOn, node.From(2, response).From(3, response).Raft.IsRecovering);
     }
 
     [Theory]
@@ -100,10 +100,10 @@ public sealed class LossDecisionTests
     public void A_learner_that_turns_out_to_hold_more_is_reported_unless_an_operator_has_given_it_up(bool isOrdered)
     {
         ScriptedRaft node = Start(Lost with { Members = "1 2 3 (4)" });
-        RecoveryNotice answer = Ask(node);
-        Assert.True(node.From(2, answer).From(3, answer).From(4, answer).Raft.Counts);
+        RecoveryNotice response = Ask(node);
+        Assert.True(node.From(2, response).From(3, response).From(4, response).Raft.Counts);
         if (isOrdered) Order(node);
-        node.From(4, answer with { Last = At(2, 9) });
+        node.From(4, response with { Last = At(2, 9) });
         Assert.Equal(isOrdered ? [] : [new RecoveryEvent(RecoveryStage.HeldByLearner, Lost.Recovery, At(2, 3), At(2, 9))], node.Events);
     }
 
@@ -235,9 +235,9 @@ public sealed class LossDecisionTests
 
     private static LossAnswer Order(ScriptedRaft node)
     {
-        LossAnswer answer = node.Raft.AcceptLoss(node.Now, N1, N2, N3, N4);
+        LossAnswer response = node.Raft.AcceptLoss(node.Now, N1, N2, N3, N4);
         node.Pass();
-        return answer;
+        return response;
     }
 
     private static ScriptedRaft AcceptedBehindLongerLog()

@@ -16,7 +16,7 @@ public sealed class RoundTests
         ScriptedRaft node = Leading().Wait(100);
         Assert.True(node.Raft.RequestRead(default, TimeSpan.MaxValue, node.Now));
         Assert.Equal([new Heartbeat(3, 4, 1)], node.Tick().SentTo<object>(2));
-        Assert.Equal(4, Answer(node.Confirmed(2)));
+        Assert.Equal(4, TakeReadIndex(node.Confirmed(2)));
     }
 
     [Fact]
@@ -24,15 +24,15 @@ public sealed class RoundTests
     {
         ScriptedRaft node = Read(Leading(new() { Members = "1 (2)" }));
         Assert.Empty(node.Sent);
-        Assert.Equal(4, Answer(node));
+        Assert.Equal(4, TakeReadIndex(node));
     }
 
     [Fact]
     public void A_read_whose_round_is_confirmed_is_served_with_the_first_commit_of_the_term()
     {
         ScriptedRaft node = Read(Start().Win().Sync()).Confirmed(2);
-        Assert.Null(Answer(node));
-        Assert.Equal(4, Answer(node.Accepted(2)));
+        Assert.Null(TakeReadIndex(node));
+        Assert.Equal(4, TakeReadIndex(node.Accepted(2)));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class RoundTests
         Assert.True(node.Raft.RequestRead(default, node.Now, node.Now));
         Assert.True(node.Raft.TryTakeExpiredRead(node.Now, out _));
         Assert.Empty(node.Pass().Sent);
-        Assert.Equal(4, Answer(Read(node).Confirmed(2)));
+        Assert.Equal(4, TakeReadIndex(Read(node).Confirmed(2)));
     }
 
     [Fact]
@@ -147,5 +147,5 @@ public sealed class RoundTests
         return node.Pass();
     }
 
-    private static long? Answer(ScriptedRaft node) => node.Raft.TryTakeRead(out _, out long index) ? index : null;
+    private static long? TakeReadIndex(ScriptedRaft node) => node.Raft.TryTakeRead(out _, out long index) ? index : null;
 }

@@ -14,7 +14,7 @@ public sealed class LogFillTests
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 1, 2, 3, 3)));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, Log(1, 1, 1, 1, 2, 3, 3)));
         Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
@@ -25,9 +25,9 @@ public sealed class LogFillTests
         var fill = Fill(Piece(6, 3, 3));
 
         // One has lost entries 2 to 4, the other everything from entry 6 on.
-        Assert.Equal(FillProgress.None, Answer(fill, log, Log(1, 1, 1, 1, 2)));
-        Assert.Equal(FillProgress.Some, Answer(fill, log, Log(1), Piece(5, 2, 3, 3)));
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 1, 2)));
+        Assert.Equal(FillProgress.None, Respond(fill, log, Log(1, 1, 1, 1, 2)));
+        Assert.Equal(FillProgress.Some, Respond(fill, log, Log(1), Piece(5, 2, 3, 3)));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, Log(1, 1, 1, 1, 2)));
         Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
@@ -36,9 +36,9 @@ public sealed class LogFillTests
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(5, 1, 1));
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1), Piece(4, 1)));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, Log(1), Piece(4, 1)));
         Assert.Equal([new LogPosition(1, 4)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
-        Assert.Equal(FillProgress.Complete, Answer(Fill(Piece(5, 1, 1)), log, Log(1, 1, 1, 1)));
+        Assert.Equal(FillProgress.Complete, Respond(Fill(Piece(5, 1, 1)), log, Log(1, 1, 1, 1)));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class LogFillTests
     {
         var fill = Fill(Piece(6, 3, 3));
         RaftLog other = Log(1, 1, 1, 1, 1, 2, 2);
-        Assert.False(LogFill.TryAnswer(fill.CreateRequest(Log(1, 1, 1)), other, [], long.MaxValue, [], out _));
+        Assert.False(LogFill.TryCreateResponse(fill.CreateRequest(Log(1, 1, 1)), other, [], long.MaxValue, [], out _));
     }
 
     /// <summary>The lost entries may also have replaced entries before the gap.</summary>
@@ -56,8 +56,8 @@ public sealed class LogFillTests
         RaftLog log = Log(1, 1, 1, 1);
         var fill = Fill(Piece(6, 3));
         RaftLog peer = Log(1, 1, 2, 2, 2, 3);
-        Assert.Equal(FillProgress.Some, Answer(fill, log, peer));
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, peer));
+        Assert.Equal(FillProgress.Some, Respond(fill, log, peer));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, peer));
         Assert.Equal([new LogPosition(2, 3), new LogPosition(2, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
@@ -66,7 +66,7 @@ public sealed class LogFillTests
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(4, 2));
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 2)));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, Log(1, 1, 1, 2)));
         Assert.Equal(new LogPosition(1, 3), Assert.Single(fill.GetEntriesToRestore(log)).Position);
     }
 
@@ -76,9 +76,9 @@ public sealed class LogFillTests
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
         FillRequest first = fill.CreateRequest(log);
-        Assert.Equal(FillProgress.Some, Answer(fill, log, Log(1), Piece(5, 2, 3, 3)));
+        Assert.Equal(FillProgress.Some, Respond(fill, log, Log(1), Piece(5, 2, 3, 3)));
         var late = new List<Entry>();
-        Assert.True(LogFill.TryAnswer(first, Log(1, 1, 1, 1, 2, 3), [], long.MaxValue, late, out LogPosition previous));
+        Assert.True(LogFill.TryCreateResponse(first, Log(1, 1, 1, 1, 2, 3), [], long.MaxValue, late, out LogPosition previous));
         Assert.Equal(FillProgress.None, fill.Take(new FillAnswer(first.Anchor, previous, late.Count), late.ToArray(), log));
     }
 
@@ -89,7 +89,7 @@ public sealed class LogFillTests
         long[] terms = [.. Enumerable.Repeat(1L, 50)];
         var fill = Fill(Piece(51, 2));
         int rounds = 0;
-        while (Answer(fill, log, Log([.. terms, 2]), null, bytesMax: 7 * Entry.HeaderSize) != FillProgress.Complete) rounds++;
+        while (Respond(fill, log, Log([.. terms, 2]), null, bytesMax: 7 * Entry.HeaderSize) != FillProgress.Complete) rounds++;
         Assert.Equal(6, rounds);
         Assert.Equal(49, fill.GetEntriesToRestore(log).Count);
     }
@@ -99,7 +99,7 @@ public sealed class LogFillTests
     {
         var log = new RaftLog(4, new LogPosition(2, 3));
         var fill = Fill(Piece(5, 3));
-        Assert.Equal(FillProgress.Impossible, Answer(fill, log, Log(1, 1, 1, 1, 3)));
+        Assert.Equal(FillProgress.Impossible, Respond(fill, log, Log(1, 1, 1, 1, 3)));
     }
 
     /// <summary>Every node has lost two entries, and no entry is lost on all of them.</summary>
@@ -110,20 +110,20 @@ public sealed class LogFillTests
         var fill = Fill(Piece(4, 1, 2, 2), Piece(8, 3));
         RaftLog peer = Log(1, 1, 1, 1);
         LogPiece peersPiece = Piece(6, 2, 2, 3);
-        Assert.Equal(FillProgress.Some, Answer(fill, log, peer, peersPiece));
+        Assert.Equal(FillProgress.Some, Respond(fill, log, peer, peersPiece));
         Assert.Equal(new LogPosition(1, 4), fill.CreateRequest(log).Anchor);
-        Assert.Equal(FillProgress.Complete, Answer(fill, log, peer, peersPiece));
+        Assert.Equal(FillProgress.Complete, Respond(fill, log, peer, peersPiece));
         Assert.Equal([(1, 3), (1, 4), (2, 5), (2, 6), (2, 7)], fill.GetEntriesToRestore(log).Select(entry => (entry.Term, entry.Index)));
         Assert.Equal([8], fill.EntriesAfterGap.Select(entry => entry.Index));
     }
 
     private static LogFill Fill(params LogPiece[] pieces) => new(pieces, pieces[^1]);
 
-    private static FillProgress Answer(LogFill fill, RaftLog log, RaftLog peer, LogPiece? peersPiece = null, long bytesMax = long.MaxValue)
+    private static FillProgress Respond(LogFill fill, RaftLog log, RaftLog peer, LogPiece? peersPiece = null, long bytesMax = long.MaxValue)
     {
         FillRequest request = fill.CreateRequest(log);
         var entries = new List<Entry>();
-        if (!LogFill.TryAnswer(request, peer, peersPiece is null ? [] : [peersPiece], bytesMax, entries, out LogPosition previous)) return FillProgress.None;
+        if (!LogFill.TryCreateResponse(request, peer, peersPiece is null ? [] : [peersPiece], bytesMax, entries, out LogPosition previous)) return FillProgress.None;
         return fill.Take(new FillAnswer(request.Anchor, previous, entries.Count), entries.ToArray(), log);
     }
 

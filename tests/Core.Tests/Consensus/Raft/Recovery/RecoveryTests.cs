@@ -283,9 +283,9 @@ public sealed class RecoveryTests
         cluster.Mail.Clear();
         cluster.Campaign(1);
         cluster.Run();
-        var answer = new LossAnswer(LossOutcome.Accepted, new NodeId(3), cluster[3].Raft.Log.Last);
-        Assert.Equal(answer, cluster[1].Raft.AcceptLoss(cluster.Now));
-        Assert.Equal(answer, cluster[1].Raft.AcceptLoss(cluster.Now, new NodeId(3)));
+        var response = new LossAnswer(LossOutcome.Accepted, new NodeId(3), cluster[3].Raft.Log.Last);
+        Assert.Equal(response, cluster[1].Raft.AcceptLoss(cluster.Now));
+        Assert.Equal(response, cluster[1].Raft.AcceptLoss(cluster.Now, new NodeId(3)));
 
         // n2 does not know of any other log yet.
         Assert.Equal(new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(1)), cluster[2].Raft.AcceptLoss(cluster.Now));

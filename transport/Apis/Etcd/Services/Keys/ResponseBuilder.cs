@@ -42,9 +42,9 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     public RangeResponse Range(RangeRequest request, RangeResult page)
     {
         if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
-        RangeResponse answer = Whole(request, unread, page.Count);
+        RangeResponse rpcResponse = Whole(request, unread, page.Count);
         _long?.AttachTo(context, isWrite: false);
-        return answer;
+        return rpcResponse;
     }
 
     /// <returns>The response without its header.</returns>
@@ -52,9 +52,9 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     {
         // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
-        Rpc.TxnResponse answer = Branch(request, result);
+        Rpc.TxnResponse rpcResponse = Branch(request, result);
         _long?.AttachTo(context, isWrite);
-        return answer;
+        return rpcResponse;
     }
 
     private static bool Changes(TxnResult result) =>
@@ -69,20 +69,20 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
 
     private RangeResponse Whole(RangeRequest request, UnreadPage unread, long? count)
     {
-        RangeResponse answer = new();
-        ListPart part = AddEntries(answer, RangeResponse.KvsFieldNumber, unread, Requests.LimitOf(request));
-        (answer.More, answer.Count) = (part.More, count ?? part.Count);
-        return answer;
+        RangeResponse rpcResponse = new();
+        ListPart part = AddEntries(rpcResponse, RangeResponse.KvsFieldNumber, unread, Requests.LimitOf(request));
+        (rpcResponse.More, rpcResponse.Count) = (part.More, count ?? part.Count);
+        return rpcResponse;
     }
 
     private Rpc.TxnResponse Branch(TxnRequest request, TxnResult result)
     {
-        Rpc.TxnResponse answer = new() { Header = new ResponseHeader(), Succeeded = result.Succeeded };
+        Rpc.TxnResponse rpcResponse = new() { Header = new ResponseHeader(), Succeeded = result.Succeeded };
         for (int i = 0; i < result.Responses.Count; i++)
         {
             (RequestOp op, TxnResponse response) = ((result.Succeeded ? request.Success : request.Failure)[i], result.Responses[i]);
             if (response.Kind == TxnResponseKind.Put || response.Deleted > 0) _revision = result.StoreRevision;
-            answer.Responses.Add(response.Kind switch
+            rpcResponse.Responses.Add(response.Kind switch
             {
                 TxnResponseKind.Put => new ResponseOp { ResponsePut = Put(response) },
                 TxnResponseKind.Delete => new ResponseOp { ResponseDeleteRange = Delete(response) },
@@ -91,29 +91,29 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
             });
         }
 
-        return answer;
+        return rpcResponse;
     }
 
     private RangeResponse Get(RangeRequest request, TxnResponse response)
     {
-        RangeResponse answer = response.Unread is { } unread ? Whole(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
-        answer.Header = Header();
-        return answer;
+        RangeResponse rpcResponse = response.Unread is { } unread ? Whole(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
+        rpcResponse.Header = Header();
+        return rpcResponse;
     }
 
     private PutResponse Put(TxnResponse response)
     {
-        PutResponse answer = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null };
-        if (response.Unread is { } unread) _ = AddEntries(answer, PutResponse.PrevKvFieldNumber, unread);
-        return answer;
+        PutResponse rpcResponse = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null };
+        if (response.Unread is { } unread) _ = AddEntries(rpcResponse, PutResponse.PrevKvFieldNumber, unread);
+        return rpcResponse;
     }
 
     private DeleteRangeResponse Delete(TxnResponse response)
     {
-        DeleteRangeResponse answer = new() { Header = Header(), Deleted = response.Deleted };
-        if (response.Unread is { } unread) _ = AddEntries(answer, DeleteRangeResponse.PrevKvsFieldNumber, unread);
-        else answer.PrevKvs.AddRange(response.Entries.Select(KeyValueOf));
-        return answer;
+        DeleteRangeResponse rpcResponse = new() { Header = Header(), Deleted = response.Deleted };
+        if (response.Unread is { } unread) _ = AddEntries(rpcResponse, DeleteRangeResponse.PrevKvsFieldNumber, unread);
+        else rpcResponse.PrevKvs.AddRange(response.Entries.Select(KeyValueOf));
+        return rpcResponse;
     }
 
     private ResponseHeader Header() => new() { Revision = _revision };

@@ -55,7 +55,7 @@ internal sealed class ProgressBarrier
         lock (_gate)
         {
             OnDelivered(watch, revision - 1);
-            return revision > _request?.Revision ? _request.Answered.Task : Task.CompletedTask;
+            return revision > _request?.Revision ? _request.Responded.Task : Task.CompletedTask;
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class ProgressBarrier
         finally
         {
             lock (_gate) _request = null;
-            request.Answered.SetResult();
+            request.Responded.SetResult();
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class ProgressBarrier
 
         public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource Answered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Responded { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public void OnArrived(StreamedWatch watch)
         {

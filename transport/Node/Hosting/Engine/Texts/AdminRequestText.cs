@@ -9,10 +9,10 @@ internal static class AdminRequestText
 {
     private const string Recover = "If a majority of the voters is permanently lost, see `dengine recover`.";
 
-    public static string Of(MemberOrder order, in OrderAnswer answer)
+    public static string Of(MemberOrder order, in OrderAnswer response)
     {
-        uint node = answer.Node.Value;
-        return answer.Status switch
+        uint node = response.Node.Value;
+        return response.Status switch
         {
             OrderStatus.NoLeader when order.Kind == OrderKind.JoinSelf =>
                 "No leader responded. Check that a member in this node's initial_cluster is running, that the cluster has a leader, and that its nodes can "
@@ -22,7 +22,7 @@ internal static class AdminRequestText
                 + $"the other nodes, and restart them. {Recover}",
             OrderStatus.Begun => "The leader has started the operation.",
             OrderStatus.Busy => "A membership change or a leader change is in progress.",
-            OrderStatus.NotHeard when answer.Address is { } address =>
+            OrderStatus.NotHeard when response.Address is { } address =>
                 $"Node {node} does not respond to the leader at {address}: start it at that address, with the same cluster_id, and with a data directory that "
                 + "is empty or belongs to this cluster.",
             OrderStatus.NotHeard when order.Kind == OrderKind.Join => $"Node {node} does not respond to the leader: start it, and specify its address.",
@@ -44,19 +44,19 @@ internal static class AdminRequestText
             OrderStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
             OrderStatus.Witness => $"Node {node} is a witness, and cannot become the leader: specify a voter with data.",
             OrderStatus.NumberTaken =>
-                $"Node {node} is already a member, at {answer.Address ?? "the address in initial_cluster"}. A new node needs a unique node_id. If the member "
+                $"Node {node} is already a member, at {response.Address ?? "the address in initial_cluster"}. A new node needs a unique node_id. If the member "
                 + $"has moved with its data, stop it at the old address, start it at the new one, and run `dengine join {node} --address HOST:PORT`. If it has "
                 + $"lost its data, run `dengine replace {node}`.",
-            OrderStatus.AddressTaken => $"{answer.Address} is the address of node {node}. Use another one, or move or remove that node first.",
-            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {answer.Address}, not {order.Address}: correct one of the two.",
+            OrderStatus.AddressTaken => $"{response.Address} is the address of node {node}. Use another one, or move or remove that node first.",
+            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {response.Address}, not {order.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and cannot rejoin until an operator runs `dengine join {node}`.",
-            OrderStatus.Outdated => Outdated(node, answer.Level),
+            OrderStatus.Outdated => Outdated(node, response.Level),
             OrderStatus.Unchecked =>
                 $"Node {node} cannot verify credentials, because it is a witness, is not a member, or has not caught up. Authentication is enabled, so send "
                 + "the request to a member with data.",
             OrderStatus.Unauthenticated or OrderStatus.Denied =>
                 "The leader rejected the request, because the caller's credentials are no longer valid, or the caller no longer has the root role.",
-            _ => throw new InvariantViolationException($"{answer.Status} is not a failure status"),
+            _ => throw new InvariantViolationException($"{response.Status} is not a failure status"),
         };
     }
 

@@ -17,7 +17,7 @@ internal static class DebugText
         AppendRetried retry => $"Node {retry.Peer.Value} is missing entry {retry.Refused}: retrying append_entries from entry {retry.Next}",
         CommandRefused rejected => $"Rejected a write attempt ({rejected.Status}); {rejected.PendingWrites} writes ({rejected.PendingBytes} bytes) are pending",
         OrderAnswered { Answer.Status: OrderStatus.Done, Order: var order } => $"Membership request {order}: done",
-        OrderAnswered { Answer: var answer, Order: var order } => $"Membership request {order}: {AdminRequestText.Of(order, answer)}",
+        OrderAnswered { Answer: var response, Order: var order } => $"Membership request {order}: {AdminRequestText.Of(order, response)}",
         _ => null,
     };
 

@@ -150,12 +150,12 @@ internal sealed class CallRunner : IHandlerRunner
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(run.Tenure);
         TimeSpan? timeout = AttemptTimeout;
         (CancellationToken token, TimeSpan? deadline) = (cancel.Token, timeout is { } time ? ServiceTime.After(_clock.Now, time) : null);
-        (bool isAnswered, ServiceCommand.EndCall? outcome) = (false, null);
+        (bool hasResponse, ServiceCommand.EndCall? outcome) = (false, null);
         Task<Exception?> asking = HandlerFlow.RunAsync(_machine.Name, async () =>
         {
-            object? answer = await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Term, token).ConfigureAwait(false);
-            isAnswered = true;
-            outcome = _type.Answered(call, answer);
+            object? response = await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Term, token).ConfigureAwait(false);
+            hasResponse = true;
+            outcome = _type.EndWithResponse(call, response);
         });
         while (!asking.IsCompleted && !token.IsCancellationRequested)
         {
@@ -166,7 +166,7 @@ internal sealed class CallRunner : IHandlerRunner
 
         return await asking.ConfigureAwait(false) switch
         {
-            var unstorable when isAnswered => new(HasOutcome: true, outcome, unstorable),
+            var unstorable when hasResponse => new(HasOutcome: true, outcome, unstorable),
             CallFailedException forGood => new(HasOutcome: true, CallType.Failed(call, forGood.Message), null),
             OperationCanceledException cancelled when _clock.Now >= deadline =>
                 new(HasOutcome: false, null, new TimeoutException(

@@ -13,13 +13,13 @@ namespace DEngine.Store;
 /// <param name="ask">Submits a read.</param>
 internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadReceiver, PostResult> ask) : IReadReceiver
 {
-    private volatile Answer _answer = Answer.Confirmed;
+    private volatile ProbeState _state = ProbeState.Confirmed;
     private TimeSpan _lookedAt;
     private TimeSpan _nextQuestionAt;
     private TimeSpan _unconfirmed;
     private long _behindSinceTicks = long.MinValue;
 
-    private enum Answer
+    private enum ProbeState
     {
         Awaited,
         Confirmed,
@@ -41,17 +41,17 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
     /// <returns>The result of submitting the probe, or null if none was sent.</returns>
     public PostResult? Check(TimeSpan now)
     {
-        (Answer answer, TimeSpan passed) = (_answer, now - _lookedAt);
+        (ProbeState state, TimeSpan passed) = (_state, now - _lookedAt);
         _lookedAt = now;
-        _unconfirmed = answer == Answer.Confirmed || passed > patience ? TimeSpan.Zero : _unconfirmed + (passed < interval ? passed : interval);
+        _unconfirmed = state == ProbeState.Confirmed || passed > patience ? TimeSpan.Zero : _unconfirmed + (passed < interval ? passed : interval);
         Volatile.Write(ref _behindSinceTicks, _unconfirmed > patience ? (now - patience).Ticks : long.MinValue);
-        if (answer == Answer.Awaited || (answer == Answer.Confirmed && now < _nextQuestionAt)) return null;
-        (_answer, _nextQuestionAt) = (Answer.Awaited, now + interval);
+        if (state == ProbeState.Awaited || (state == ProbeState.Confirmed && now < _nextQuestionAt)) return null;
+        (_state, _nextQuestionAt) = (ProbeState.Awaited, now + interval);
         PostResult posted = ask(this);
-        if (posted != PostResult.Accepted) _answer = Answer.Rejected;
+        if (posted != PostResult.Accepted) _state = ProbeState.Rejected;
         return posted;
     }
 
     /// <summary>Records the result. Called on the event loop, so the result does not wait for the thread pool.</summary>
-    void IReadReceiver.OnReadResult(ReadStatus status) => _answer = status == ReadStatus.Ready ? Answer.Confirmed : Answer.Rejected;
+    void IReadReceiver.OnReadResult(ReadStatus status) => _state = status == ReadStatus.Ready ? ProbeState.Confirmed : ProbeState.Rejected;
 }

@@ -13,8 +13,8 @@ internal sealed class BackupNowCommand(Terminal terminal) : ClusterCommand(termi
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        BackupResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.BackupResponseBody)!;
-        Terminal.Out.WriteLine($"the archive has a full backup: --revision {answer.Revision} --lineage {answer.History}");
+        BackupResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.BackupResponseBody)!;
+        Terminal.Out.WriteLine($"the archive has a full backup: --revision {response.Revision} --lineage {response.History}");
         return ExitCode.Done;
     }
 }

@@ -170,8 +170,8 @@ internal sealed class RevertCommand(Terminal terminal)
         using StreamReader input = new(terminal.In, leaveOpen: true);
 
         // Reading from the keyboard cannot be canceled, so Ctrl+C only ends the wait for it.
-        string? answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
+        string? response = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return response?.Trim().ToUpperInvariant() is "YES" or "Y";
     }
 
     private async Task<RevertResult> ApplyAsync(RevertPlan plan, RevertReport report, CancellationToken cancellationToken)
