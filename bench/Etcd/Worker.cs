@@ -48,17 +48,17 @@ internal static class Worker
         return new ServerProcess(start, endpoint, readsResponses: true);
     }
 
-    public static async Task<WorkerReply> AskAsync(this ServerProcess worker, WorkerRequest order, CancellationToken cancellationToken)
+    public static async Task<WorkerReply> AskAsync(this ServerProcess worker, WorkerRequest request, CancellationToken cancellationToken)
     {
         try
         {
-            string reply = await worker.AskAsync(JsonSerializer.Serialize(order), cancellationToken).WaitAsync(Patience, cancellationToken);
+            string reply = await worker.AskAsync(JsonSerializer.Serialize(request), cancellationToken).WaitAsync(Patience, cancellationToken);
             return JsonSerializer.Deserialize<WorkerReply>(reply)!;
         }
         catch (TimeoutException)
         {
             throw new TimeoutException(
-                $"The process of {worker.Endpoint} did not respond in {Patience.TotalSeconds:0} s ({order.Load?.Case.Name ?? "no load"}).");
+                $"The process of {worker.Endpoint} did not respond in {Patience.TotalSeconds:0} s ({request.Load?.Case.Name ?? "no load"}).");
         }
     }
 
@@ -72,10 +72,10 @@ internal static class Worker
         var loads = new LoadServer(
             load => engine is null ? LoadCallers.Connect(load.Case.Api, load.Endpoint, load.Case.Callers, load.Tls, load.Case.Keys) : LoadCallers.Embedded(engine.Client),
             engine?.Client);
-        return Serve(order =>
+        return Serve(request =>
         {
-            if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
-            return new WorkerReply(engine?.IsLeader ?? false, loads.Serve(order), GC.GetTotalPauseDuration());
+            if (request.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
+            return new WorkerReply(engine?.IsLeader ?? false, loads.Serve(request), GC.GetTotalPauseDuration());
         });
     }
 

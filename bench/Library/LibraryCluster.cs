@@ -59,7 +59,7 @@ internal sealed class LibraryCluster : IDisposable
             _ => line.Kind,
         };
         _acknowledged = 0;
-        await AskAllAsync(node => new NodeOrder(new NodeSetup(kind, node, Path.Combine(_directory, $"{node}"), addresses[node], members)), cancellationToken);
+        await AskAllAsync(node => new NodeRequest(new NodeSetup(kind, node, Path.Combine(_directory, $"{node}"), addresses[node], members)), cancellationToken);
         await LeadAtFirstAsync(cancellationToken);
     }
 
@@ -69,7 +69,7 @@ internal sealed class LibraryCluster : IDisposable
         {
             int leader = Array.FindIndex(await GetStatusAsync(cancellationToken), status => status.IsLeader);
             if (leader == 0) return;
-            if (leader > 0) await AskAsync(leader, new NodeOrder(HandOver: true), cancellationToken);
+            if (leader > 0) await AskAsync(leader, new NodeRequest(HandOver: true), cancellationToken);
         }
 
         throw new TimeoutException($"The first node of {System.Title()} did not become the leader in {Patience.TotalSeconds:0} s.");
@@ -79,7 +79,7 @@ internal sealed class LibraryCluster : IDisposable
     public async Task<TurnResult> LoadAsync(LibraryCase line, double seconds, bool isWarmUp, CancellationToken cancellationToken)
     {
         var load = new LoadTurn(line.InFlight, System == LibrarySystem.Today ? line.BatchSize : 1, seconds, line.Sql, isWarmUp);
-        TurnResult turn = (await AskAsync(line.IsAtFollower ? 1 : 0, new NodeOrder(Load: load), cancellationToken)).Turn!;
+        TurnResult turn = (await AskAsync(line.IsAtFollower ? 1 : 0, new NodeRequest(Load: load), cancellationToken)).Turn!;
         if (line.Sql is SqlOperation.None or SqlOperation.Insert) _acknowledged += turn.Commands;
         return turn;
     }
@@ -92,7 +92,7 @@ internal sealed class LibraryCluster : IDisposable
         TurnResult turn = await LoadAsync(line, seconds, isWarmUp: false, cancellationToken);
         await SettleAsync(cancellationToken);
         turn = turn with { CpuSeconds = (ProcessorTime - before).TotalSeconds };
-        return (await AskAsync(0, new NodeOrder(), cancellationToken)).IsLeader
+        return (await AskAsync(0, new NodeRequest(), cancellationToken)).IsLeader
             ? turn
             : throw new IOException($"The leader of {System.Title()} has changed during {line.Key}. Check that the machine is otherwise idle.");
     }
@@ -128,7 +128,7 @@ internal sealed class LibraryCluster : IDisposable
         if (counts.Any(count => count != _acknowledged))
             throw new InvalidDataException($"{System.Title()} acknowledged {_acknowledged} commands, but its replicas applied {string.Join(", ", counts)}.");
 
-        await AskAllAsync(_ => new NodeOrder(Stop: true), cancellationToken);
+        await AskAllAsync(_ => new NodeRequest(Stop: true), cancellationToken);
         CloseRelays();
         Directory.Delete(_directory, recursive: true);
     }
@@ -145,14 +145,14 @@ internal sealed class LibraryCluster : IDisposable
         _relays = [];
     }
 
-    private Task<NodeReply[]> GetStatusAsync(CancellationToken cancellationToken) => AskAllAsync(_ => new NodeOrder(), cancellationToken);
+    private Task<NodeReply[]> GetStatusAsync(CancellationToken cancellationToken) => AskAllAsync(_ => new NodeRequest(), cancellationToken);
 
-    private Task<NodeReply[]> AskAllAsync(Func<int, NodeOrder> orderOf, CancellationToken cancellationToken) =>
-        Task.WhenAll(Enumerable.Range(0, NodeCount).Select(node => AskAsync(node, orderOf(node), cancellationToken)));
+    private Task<NodeReply[]> AskAllAsync(Func<int, NodeRequest> createRequest, CancellationToken cancellationToken) =>
+        Task.WhenAll(Enumerable.Range(0, NodeCount).Select(node => AskAsync(node, createRequest(node), cancellationToken)));
 
-    private async Task<NodeReply> AskAsync(int node, NodeOrder order, CancellationToken cancellationToken)
+    private async Task<NodeReply> AskAsync(int node, NodeRequest nodeRequest, CancellationToken cancellationToken)
     {
-        string request = JsonSerializer.Serialize(order);
+        string request = JsonSerializer.Serialize(nodeRequest);
         try
         {
             return JsonSerializer.Deserialize<NodeReply>(await _processes[node].AskAsync(request, cancellationToken).WaitAsync(Patience, cancellationToken))!;

@@ -28,7 +28,7 @@ internal static class TenantsCommand
     /// </summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(0.6), Turn = TimeSpan.FromSeconds(1.4);
 
-    private static readonly string[][] Orders =
+    private static readonly string[][] AdminCommands =
     [
         ["quota", "set", "--user", Flood.User, "--requests-per-second", "200", "--leases", "1000"],
         ["quota", "set", "--prefix", $"{Flood.User}/", "--bytes", "1MB"],
@@ -54,7 +54,7 @@ internal static class TenantsCommand
             await using DEngineClient quiet = Connect(endpoint, Quiet);
             await quiet.GrantLeaseAsync(TimeSpan.FromHours(1), cancellationToken: cancellationToken);
             int[] unlimited = await MeasureAsync(quiet, cancellationToken);
-            foreach (string[] order in Orders) await OrderAsync(executable, endpoint, order, cancellationToken);
+            foreach (string[] arguments in AdminCommands) await RunAdminCommandAsync(executable, endpoint, arguments, cancellationToken);
             (List<int[]> alone, List<int[]> beside) = ([], []);
             for (int round = 0; round < Rounds; round++)
             {
@@ -65,7 +65,7 @@ internal static class TenantsCommand
             }
 
             node.ThrowIfEnded();
-            await OrderAsync(executable, endpoint, ["quota", "list"], cancellationToken);
+            await RunAdminCommandAsync(executable, endpoint, ["quota", "list"], cancellationToken);
             return Report(alone, [unlimited], beside);
         }
         finally
@@ -88,10 +88,10 @@ internal static class TenantsCommand
         await client.Auth.EnableAsync(cancellationToken);
     }
 
-    private static async Task OrderAsync(string executable, string endpoint, string[] order, CancellationToken cancellationToken)
+    private static async Task RunAdminCommandAsync(string executable, string endpoint, string[] arguments, CancellationToken cancellationToken)
     {
-        Console.WriteLine($"$ dengine {string.Join(' ', order)}");
-        var start = new ProcessStartInfo(executable, [.. order, "--endpoints", endpoint]) { Environment = { ["DENGINE_USER"] = $"root:{Password}" } };
+        Console.WriteLine($"$ dengine {string.Join(' ', arguments)}");
+        var start = new ProcessStartInfo(executable, [.. arguments, "--endpoints", endpoint]) { Environment = { ["DENGINE_USER"] = $"root:{Password}" } };
         using Process command = Process.Start(start)!;
         await command.WaitForExitAsync(cancellationToken);
         if (command.ExitCode != 0) throw new IOException($"During the flood, root's command exited with code {command.ExitCode}.");

@@ -58,9 +58,9 @@ public sealed partial class Node
                     node._proposer.Submit(write, now);
                     break;
                 case ForwardedResult m: node._forwarder.OnResult(from, m, attachment.Bytes, now); break;
-                case OrderRequest m: node._sender.Send(from, node._orderRights.Serve(from, m, now)); break;
-                case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;
-                case JoinProbe m: node._orderServer.OnProbe(from, m); break;
+                case OrderRequest m: node._sender.Send(from, node._adminAuthorizer.Serve(from, m, now)); break;
+                case OrderResponse m: node._adminClient.OnResponse(from, m, now); break;
+                case JoinProbe m: node._adminServer.OnProbe(from, m); break;
                 case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;
                 case StateChunk m: node.Machines?.OnStateChunk(from, m, attachment.Bytes, now); break;
                 case ArchiveNotice m: node.Archive?.OnNotice(from, m); break;

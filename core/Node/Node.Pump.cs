@@ -29,7 +29,7 @@ public sealed partial class Node
             next = Deadline.Earlier(next, _reader.NextDeadline);
             next = Deadline.Earlier(next, _digests.NextDeadline);
             next = Deadline.Earlier(next, _gaps.NextDeadline);
-            next = Deadline.Earlier(next, _orderClient.NextDeadline);
+            next = Deadline.Earlier(next, _adminClient.NextDeadline);
             next = Deadline.Earlier(next, Machines?.NextDeadline);
             next = Deadline.Earlier(next, _services?.NextDeadline);
             return Deadline.Earlier(next, _storeKeeper?.NextDeadline).GetValueOrDefault();
@@ -58,7 +58,7 @@ public sealed partial class Node
         _jsonChecks.Submit();
         _forwarder.Expire(now);
         _reader.Expire(now);
-        _orderClient.Tick(now);
+        _adminClient.Tick(now);
         _promotion.Tick(now);
         _emptyMembers.Tick(mayBegin: mayPropose, now);
         Machines?.HandOverIfHalted(now);

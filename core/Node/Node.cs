@@ -96,9 +96,9 @@ public sealed partial class Node
 
     // Membership.
     private readonly AddressBook _addresses;
-    private readonly AdminRequestServer _orderServer;
-    private readonly AdminRequestAuthorizer _orderRights;
-    private readonly AdminRequestClient _orderClient;
+    private readonly AdminRequestServer _adminServer;
+    private readonly AdminRequestAuthorizer _adminAuthorizer;
+    private readonly AdminRequestClient _adminClient;
     private readonly LearnerPromotion _promotion;
     private readonly EmptyMemberReplacer _emptyMembers;
 
@@ -132,7 +132,7 @@ public sealed partial class Node
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(start.Options.DigestInterval, TimeSpan.Zero);
         (_options, _ports, _now) = (start.Options, ports, now);
-        (ulong firstWriteId, ulong firstReadId, ulong firstOrderId, ulong sessionSeed) = (random.NextUInt64(), random.NextUInt64(), random.NextUInt64(), random.NextUInt64());
+        (ulong firstWriteId, ulong firstReadId, ulong firstAdminRequestId, ulong sessionSeed) = (random.NextUInt64(), random.NextUInt64(), random.NextUInt64(), random.NextUInt64());
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
@@ -175,9 +175,9 @@ public sealed partial class Node
         _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
 
         Preference = new LeaderPreference(_raft, LeaderServices, _options) { Digests = _digests };
-        _orderServer = new AdminRequestServer(_raft, _addresses, LeaderServices, _sender, firstOrderId) { OnDone = Preference.OnAdminRequestDone };
-        _orderRights = new AdminRequestAuthorizer(_raft, _applier, _orderServer);
-        _orderClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };
+        _adminServer = new AdminRequestServer(_raft, _addresses, LeaderServices, _sender, firstAdminRequestId) { OnDone = Preference.OnAdminRequestDone };
+        _adminAuthorizer = new AdminRequestAuthorizer(_raft, _applier, _adminServer);
+        _adminClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _adminAuthorizer.Serve, _sender, firstAdminRequestId) { JoinsByItself = _options.JoinsByItself };
 
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreMaintenance(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
@@ -450,8 +450,8 @@ public sealed partial class Node
         SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
 
     /// <summary>Sends an admin request to the leader on behalf of a remote caller. See <see cref="PendingOrder.HasCaughtUp"/>.</summary>
-    internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
-        _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
+    internal PendingOrder SubmitOrder(MemberOrder adminRequest, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
+        _adminClient.Add(new PendingOrder(adminRequest, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
 
     /// <summary>
     /// Hands leadership to any voter because this node's host is shutting down. Unlike an operator's transfer, it does not suspend the preference. The shutdown
@@ -460,9 +460,9 @@ public sealed partial class Node
     internal PendingOrder StepDownBeforeStop(TimeSpan deadline)
     {
         _digests.WithholdsReports = _options.PreferredLeaders.Contains(Id);
-        PendingOrder order = SubmitOrder(MemberOrder.StepDown(Id), deadline);
-        order.IsLocal = true;
-        return order;
+        PendingOrder adminRequest = SubmitOrder(MemberOrder.StepDown(Id), deadline);
+        adminRequest.IsLocal = true;
+        return adminRequest;
     }
 
     /// <summary>Handles the completion of a job that was passed to <see cref="NodePorts.SubmitCheck"/>.</summary>

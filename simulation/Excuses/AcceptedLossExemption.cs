@@ -19,7 +19,7 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     /// <summary>The terms of the leaders that were elected after one node accepted the loss, and before another node did.</summary>
     private readonly HashSet<long> _termsBefore = [];
     private bool _isOpen;
-    private bool _isOrdered;
+    private bool _isRequestedByAdmin;
     private long _highestTerm;
 
     /// <summary>The last term that began before the recovery from a loss was complete.</summary>
@@ -32,9 +32,9 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     private LogPosition? _kept;
 
     /// <summary>Records that the node with this log has accepted a data loss, either automatically or on an admin request.</summary>
-    public void OnAccepted(RaftLog log, bool isOrdered)
+    public void OnAccepted(RaftLog log, bool isRequestedByAdmin)
     {
-        (_isOpen, _isOrdered) = (true, _isOrdered || isOrdered);
+        (_isOpen, _isRequestedByAdmin) = (true, _isRequestedByAdmin || isRequestedByAdmin);
         _lastTermOfLoss = _highestTerm;
         _termsBefore.UnionWith(_termsSince);
         _termsSince.Clear();
@@ -53,7 +53,7 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     public void OnCommitted(LogPosition position)
     {
         if (!_termsSince.Contains(position.Term)) return;
-        (_isOpen, _isOrdered, _kept) = (false, false, null);
+        (_isOpen, _isRequestedByAdmin, _kept) = (false, false, null);
         _termsBefore.Clear();
         _termsSince.Clear();
     }
@@ -86,7 +86,7 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     /// </summary>
     private LogPosition Kept(RaftLog log)
     {
-        Membership?[] memberships = [world.Checker.CommittedMembership, _isOrdered ? world.Checker.MembershipIn(log)?.Membership : null];
+        Membership?[] memberships = [world.Checker.CommittedMembership, _isRequestedByAdmin ? world.Checker.MembershipIn(log)?.Membership : null];
         SimulatedNode[] keepers = [.. world.Nodes.ToArray().Where(node => memberships.All(members => members is null || Keeps(node, members)))];
         CommittedStates states = world.States;
         return states.Positions.FindLast(entry => keepers.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));
@@ -97,5 +97,5 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     /// </summary>
     private bool Keeps(SimulatedNode node, Membership members) =>
         members.IsMember(node.Id) && world.IsIntact(node.Id, members) && (node.Node is null ? !node.IsMissingAcknowledgedData : !node.Node.Raft.IsAbandoned)
-        && !(_isOrdered && (node.IsGivenUp || !members.IsVoter(node.Id) || members.IsWitness(node.Id)));
+        && !(_isRequestedByAdmin && (node.IsGivenUp || !members.IsVoter(node.Id) || members.IsWitness(node.Id)));
 }

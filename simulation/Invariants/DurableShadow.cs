@@ -250,7 +250,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         {
             JudgeLog(node, recovery);
             if (SaysRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) JudgeReturn(node, recovery);
-            else if (_hasStarted) JudgeOrder(node, recovery);
+            else if (_hasStarted) CheckOrder(node, recovery);
             IsIncomplete = false;
             SaysRecovering = false;
             _owed.Clear();
@@ -324,7 +324,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// Checks that the recovered log is the result of a prefix of the submitted batches, which may end within a batch. No part of a newer batch may survive
     /// without the older batches (D9).
     /// </summary>
-    private void JudgeOrder(NodeId node, NodeRecovery recovery)
+    private void CheckOrder(NodeId node, NodeRecovery recovery)
     {
         RaftLog found = recovery.Log;
 

@@ -74,7 +74,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
                 disk.IsLossAccepted = true;
                 JudgeLoss(position, node, log, happened);
-                excuses.Losses.OnAccepted(log, isOrdered: happened.Stage == RecoveryStage.LossOrdered);
+                excuses.Losses.OnAccepted(log, isRequestedByAdmin: happened.Stage == RecoveryStage.LossOrdered);
                 break;
             case RecoveryStage.Filled:
                 if (happened.Last == log.Last && disk.FindMissing(log) is { } missing)

@@ -31,7 +31,7 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     internal KeptCommand? Kept { get; init; }
 
     /// <summary>The operator's admin request about a command that threw an exception, or null if the entry is not such a request.</summary>
-    internal ServiceCommand.Resolve? Order { get; init; }
+    internal ServiceCommand.Resolve? AdminRequest { get; init; }
 
     /// <summary>Whether this describes a query and its result, which have no log entry of their own.</summary>
     internal bool IsQuery { get; init; }

@@ -190,7 +190,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         else (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, context);
     }
 
-    private void Judge(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? order, int storedBefore)
+    private void Judge(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? adminRequest, int storedBefore)
     {
         byte[] reply = kept is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
         Judge(Describe(taken.Context, taken.Command, reply) with
@@ -199,7 +199,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
             StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.EmittedType(stored.Name).Format.Read(stored.Json.Span)!)],
             TimerKey = kept is { IsTimer: true } ? kept.Key : null,
             Kept = kept,
-            Order = order,
+            AdminRequest = adminRequest,
         });
     }
 

@@ -42,9 +42,9 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
             Array.FindAll(nodes, other => other.Node is { Raft: { IsRecovering: true, Counts: false } } && other.IsResponsiveAt(world.Queue.Now));
         if (waiting.Length > 0)
         {
-            foreach (SimulatedNode ordered in waiting)
+            foreach (SimulatedNode target in waiting)
             {
-                if (IsOrderDue(ordered) && random.Chance(0.9)) world.Perform(new AcceptLossStep(ordered.Position));
+                if (IsAcceptLossDue(target) && random.Chance(0.9)) world.Perform(new AcceptLossStep(target.Position));
             }
 
             return;
@@ -70,10 +70,10 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Returns true if the reachable nodes cannot elect a leader, but could after accepting the loss.</summary>
-    private bool IsOrderDue(SimulatedNode ordered)
+    private bool IsAcceptLossDue(SimulatedNode target)
     {
-        bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, ordered) && !node.IsGivenUp;
-        return !ordered.HasLeftLoop && world.Checker.CommittedMembership is not null
+        bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, target) && !node.IsGivenUp;
+        return !target.HasLeftLoop && world.Checker.CommittedMembership is not null
             && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_isReckless || world.IsKeptBy(IsThere));
     }
 }

@@ -18,7 +18,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     {
         if (DrawReplaced(ref random) is { } replaced) return replaced;
         int any = (int)random.Next(world.Nodes.Length);
-        if (plan.HasAddresses && random.Chance(0.9)) return DrawOrder(any, ref random);
+        if (plan.HasAddresses && random.Chance(0.9)) return GenerateAdminRequest(any, ref random);
         return Draw(random.Chance(0.8) ? world.LeaderOr(any) : any, ref random);
     }
 
@@ -64,7 +64,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     /// Generates an admin request. It is usually a sensible one, and otherwise an arbitrary request about any node, which the leader must reject or find
     /// already done.
     /// </summary>
-    private AdminRequestStep DrawOrder(int asked, ref DeterministicRandom random)
+    private AdminRequestStep GenerateAdminRequest(int asked, ref DeterministicRandom random)
     {
         TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
         if (random.Chance(0.7) && Draw(world.LeaderOr(asked), ref random) is { Changes: var changes })

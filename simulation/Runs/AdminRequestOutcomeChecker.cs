@@ -24,7 +24,7 @@ internal static class AdminRequestOutcomeChecker
             && !world.Members.IsMember(node.Id) && !world.Members.WasRemoved(node.Id) && node.Node is { Raft.Membership.IsInitial: true };
         bool AwaitsVote(SimulatedNode node) => world.Members.Find(node.Id) is { Attributes: MemberAttributes.Promotable }
             && (world.TakesPart(node) || plan.Node.Raft.StaleLearnerTimeout * 2 < patience);
-        bool IsSettled() => !world.Orders.IsAnyPending && !nodes.TakeLast(plan.Spares).Any(CanJoin) && !nodes.Any(AwaitsVote);
+        bool IsSettled() => !world.AdminRequests.IsAnyPending && !nodes.TakeLast(plan.Spares).Any(CanJoin) && !nodes.Any(AwaitsVote);
         return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an order, a join or a promotion does not end: {Phases.Describe(world)}";
     }
 
@@ -34,9 +34,9 @@ internal static class AdminRequestOutcomeChecker
     {
         bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + patience, isSo);
         string Undone(string what) => $"LIVE {what}, without faults: {Phases.Describe(world)}";
-        bool IsDone(SimulatedNode at, MemberOrder order)
+        bool IsDone(SimulatedNode at, MemberOrder adminRequest)
         {
-            PendingOrder pending = at.SubmitOrder(order, patience);
+            PendingOrder pending = at.SubmitAdminRequest(adminRequest, patience);
             return Until(() => pending.Result is not null) && pending.Result!.Value.Answer.Status == OrderStatus.Done;
         }
 

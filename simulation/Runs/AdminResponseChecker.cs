@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class AdminResponseChecker
 {
-    private const int OrdersMax = 16;
+    private const int AdminRequestsMax = 16;
 
     private static readonly NodeId Stranger = new(99);
 
@@ -27,15 +27,15 @@ internal static class AdminResponseChecker
     {
         Membership before = world.Members;
         long term = world.HighestTerm();
-        foreach ((MemberOrder order, OrderStatus expected) in Orders(world, leader, follower))
+        foreach ((MemberOrder adminRequest, OrderStatus expected) in AdminRequests(world, leader, follower))
         {
-            PendingOrder pending = follower.SubmitOrder(order, patience);
+            PendingOrder pending = follower.SubmitAdminRequest(adminRequest, patience);
             world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
 
             // Slow disks or links can end a term even without faults. The responses then come from a different leader.
-            if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{order} has ended term {term}";
-            if (pending.Result?.Answer.Status != expected) return $"{order} gets the response {pending.Result?.Answer.Status} instead of {expected}";
-            if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
+            if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{adminRequest} has ended term {term}";
+            if (pending.Result?.Answer.Status != expected) return $"{adminRequest} gets the response {pending.Result?.Answer.Status} instead of {expected}";
+            if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{adminRequest} has changed the voters";
         }
 
         return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), patience);
@@ -44,18 +44,18 @@ internal static class AdminResponseChecker
     /// <summary>
     /// Checks that a node accepts only a limited number of concurrent admin requests, and rejects the next one. Returns a description of the failure, or null.
     /// </summary>
-    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder order, TimeSpan patience)
+    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder adminRequest, TimeSpan patience)
     {
-        PendingOrder[] given = [.. Enumerable.Range(0, OrdersMax + 1).Select(_ => node.SubmitOrder(order, patience))];
+        PendingOrder[] given = [.. Enumerable.Range(0, AdminRequestsMax + 1).Select(_ => node.SubmitAdminRequest(adminRequest, patience))];
 
         // The node's own join request may occupy one slot.
         if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
-            return $"{node.Id} does not accept up to {OrdersMax} admin requests and reject further ones";
+            return $"{node.Id} does not accept up to {AdminRequestsMax} admin requests and reject further ones";
         bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));
-        return isOver ? null : $"{node.Id} does not complete {OrdersMax} admin requests";
+        return isOver ? null : $"{node.Id} does not complete {AdminRequestsMax} admin requests";
     }
 
-    private static IEnumerable<(MemberOrder, OrderStatus)> Orders(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
+    private static IEnumerable<(MemberOrder, OrderStatus)> AdminRequests(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
     {
         Membership members = world.Members;
         yield return (MemberOrder.Transfer(leader.Id), OrderStatus.Done);

@@ -89,7 +89,7 @@ internal sealed partial class SimulatedWorld
         if (isPass && !node.IsWitness && !node.HasDiverged) ReadConsistencyChecker.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
         Holders.Look(node);
-        Orders.Look(node);
+        AdminRequests.Look(node);
         Administrators.Look(node, isPass);
         Divergence.Look(node);
         Limits.Look(running);

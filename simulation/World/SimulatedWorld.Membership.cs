@@ -138,7 +138,7 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Converts a step to an admin request, with node ids and addresses instead of positions.</summary>
-    private MemberOrder OrderOf(AdminRequestStep step)
+    private MemberOrder AdminRequestOf(AdminRequestStep step)
     {
         IEnumerable<NodeId> Becoming(MembershipTarget target) => step.Changes.Where(change => change.Target == target).Select(change => IdOf(change.Node));
         return step.Verb switch

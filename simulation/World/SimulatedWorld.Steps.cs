@@ -243,8 +243,8 @@ internal sealed partial class SimulatedWorld
             case MembershipStep members:
                 ChangeMembership(node, members);
                 return true;
-            case AdminRequestStep order:
-                if (node.PausedUntil <= Queue.Now) node.SubmitOrder(OrderOf(order), order.Patience);
+            case AdminRequestStep adminRequest:
+                if (node.PausedUntil <= Queue.Now) node.SubmitAdminRequest(AdminRequestOf(adminRequest), adminRequest.Patience);
                 return true;
             case SlowStep slow:
                 node.SlowDown(slow.Factor, Queue.Now + slow.Duration);

@@ -59,7 +59,7 @@ internal sealed partial class SimulatedWorld
         Wires = new SimulatedWires(this, plan, breaks: script is null);
         Dials = new PeerDials(this, plan);
         Addresses = new SimulatedAddresses(plan);
-        Orders = new AdminRequestChecker(this, plan);
+        AdminRequests = new AdminRequestChecker(this, plan);
         Administrators = new AdministratorChecker(this, plan);
         Excuses = new ExemptionTracker(this, plan);
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
@@ -122,7 +122,7 @@ internal sealed partial class SimulatedWorld
 
     public SimulatedAddresses Addresses { get; }
 
-    public AdminRequestChecker Orders { get; }
+    public AdminRequestChecker AdminRequests { get; }
 
     public AdministratorChecker Administrators { get; }
 

@@ -14,13 +14,13 @@ namespace DEngine.Storage.Raw;
 /// <param name="timeout">The timeout of each request.</param>
 internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
 {
-    private readonly List<(RawRequest Request, PendingOrder Order)> _orders = [];
+    private readonly List<(RawRequest Request, PendingOrder Order)> _requests = [];
     private readonly List<(RawRequest Request, Replacement Replacement, TimeSpan Deadline)> _replacements = [];
 
-    public RawRequest Submit(MemberOrder order, TimeSpan now)
+    public RawRequest Submit(MemberOrder adminRequest, TimeSpan now)
     {
-        _orders.Add((new RawRequest(), node.SubmitOrder(order, now + timeout)));
-        return _orders[^1].Request;
+        _requests.Add((new RawRequest(), node.SubmitOrder(adminRequest, now + timeout)));
+        return _requests[^1].Request;
     }
 
     public RawRequest Replace(NodeId member, TimeSpan now)
@@ -44,18 +44,18 @@ internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
     /// <summary>Sets the outcome of each admin request that has completed. Call it after the node's pass.</summary>
     public void CompleteRequests()
     {
-        foreach ((RawRequest request, PendingOrder order) in _orders)
+        foreach ((RawRequest request, PendingOrder adminRequest) in _requests)
         {
-            if (order.Result is var (response, mayHaveActed)) End(request, response.Status == OrderStatus.Done, mayHaveActed, response.Status);
+            if (adminRequest.Result is var (response, mayHaveActed)) End(request, response.Status == OrderStatus.Done, mayHaveActed, response.Status);
         }
 
-        _orders.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
+        _requests.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
     }
 
     /// <summary>Sets the outcome of all pending requests to unknown, because no more responses will arrive.</summary>
     public void Abandon()
     {
-        foreach (RawRequest request in _orders.Select(static pending => pending.Request).Concat(_replacements.Select(static pending => pending.Request)))
+        foreach (RawRequest request in _requests.Select(static pending => pending.Request).Concat(_replacements.Select(static pending => pending.Request)))
             request.Outcome = RawOutcome.Unknown;
     }
 

@@ -65,7 +65,7 @@ public sealed class RawNode : IDisposable
     private readonly SnapshotWork _snapshotWork;
     private readonly RawPorts _ports;
     private readonly Node _node;
-    private readonly RawAdminRequests _orders;
+    private readonly RawAdminRequests _adminRequests;
     private bool _hasInput = true;
     private bool _hasFailed;
     private bool _isDisposed;
@@ -116,7 +116,7 @@ public sealed class RawNode : IDisposable
             Warnings = [.. ContradictionsOf(options, found.Members), .. UnsupportedFeaturesOf(stateMachine)];
             var ports = new NodePorts(_ports, _ports, _ports, _ports, _ports) { DateMsAt = options.DateMsAt };
             _node = new Node(found.Begin(id, ListedIn(options), settings, stateMachine, life.Stamp), ports, random, now);
-            _orders = new RawAdminRequests(_node, options.RequestTimeout);
+            _adminRequests = new RawAdminRequests(_node, options.RequestTimeout);
             foreach (string warning in Warnings) options.OnEvent?.Invoke(warning);
         }
         catch
@@ -202,22 +202,22 @@ public sealed class RawNode : IDisposable
     /// </summary>
     /// <param name="nodeId">The ID of the target node, which must be at least 1.</param>
     /// <param name="now">The current time on the host's monotonic clock.</param>
-    public RawRequest AddLearner(uint nodeId, TimeSpan now) => Order(MemberOrder.Join(Checked(nodeId), address: null), now);
+    public RawRequest AddLearner(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Join(Checked(nodeId), address: null), now);
 
     /// <summary>Promotes a learner to a voter as soon as it has caught up. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest Promote(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([Checked(nodeId)], []), now);
+    public RawRequest Promote(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Change([Checked(nodeId)], []), now);
 
     /// <summary>
     /// Removes a member, provided that a majority of the remaining voters responds; if the member is the leader, it first transfers leadership. You can call
     /// this method on any member, and can safely retry it. Stop the removed node afterward.
     /// </summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest Remove(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([], [Checked(nodeId)]), now);
+    public RawRequest Remove(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Change([], [Checked(nodeId)]), now);
 
     /// <summary>Transfers leadership to the specified voter. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => Order(MemberOrder.Transfer(Checked(nodeId)), now);
+    public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Transfer(Checked(nodeId)), now);
 
     /// <summary>
     /// Replaces a voter that has lost its disk: removes the old member, adds the node as a learner, and promotes it when it has caught up. Start the node on an
@@ -229,7 +229,7 @@ public sealed class RawNode : IDisposable
     {
         ThrowIfEnded();
         _hasInput = true;
-        return _orders.Replace(Checked(nodeId), now);
+        return _adminRequests.Replace(Checked(nodeId), now);
     }
 
     /// <summary>
@@ -259,9 +259,9 @@ public sealed class RawNode : IDisposable
         }
 
         _node.Tick(now);
-        _orders.AdvanceReplacements(now);
+        _adminRequests.AdvanceReplacements(now);
         _node.Pump(now);
-        _orders.CompleteRequests();
+        _adminRequests.CompleteRequests();
         _hasFailed = false;
         return _ports.TakeMessages();
     }
@@ -275,7 +275,7 @@ public sealed class RawNode : IDisposable
         if (_isDisposed) return;
         _isDisposed = true;
         _ports.AbandonRequests();
-        _orders.Abandon();
+        _adminRequests.Abandon();
         CloseStorage();
     }
 
@@ -347,11 +347,11 @@ public sealed class RawNode : IDisposable
         return new NodeId(nodeId);
     }
 
-    private RawRequest Order(MemberOrder order, TimeSpan now)
+    private RawRequest SubmitAdminRequest(MemberOrder adminRequest, TimeSpan now)
     {
         ThrowIfEnded();
         _hasInput = true;
-        return _orders.Submit(order, now);
+        return _adminRequests.Submit(adminRequest, now);
     }
 
     /// <summary>

@@ -5,7 +5,7 @@ using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.Running;
 
-if (args is [Supervisor.Name, string orders, string reports]) return Supervisor.Run(orders, reports);
+if (args is [Supervisor.Name, string commandsPipe, string reports]) return Supervisor.Run(commandsPipe, reports);
 
 // S3 and the trace exporter use TLS without our own certificates.
 HomeDirectory.Ensure();

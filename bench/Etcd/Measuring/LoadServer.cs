@@ -14,10 +14,10 @@ internal sealed class LoadServer(Func<LoadRequest, LoadCallers> connect, IKeyVal
     private Watches? _idle;
 
     /// <summary>Executes a request. It blocks the calling thread, which itself sends the paced puts and performs the local reads.</summary>
-    public LoadOutcome? Serve(WorkerRequest order)
+    public LoadOutcome? Serve(WorkerRequest request)
     {
-        if (order.IdleWatches is { } watches) HoldWatchesAsync(watches).GetAwaiter().GetResult();
-        if (order.Load is not { } load) return null;
+        if (request.IdleWatches is { } watches) HoldWatchesAsync(watches).GetAwaiter().GetResult();
+        if (request.Load is not { } load) return null;
         if (load.Case.IsLocal) return LocalReads.Run(load, embedded!);
         if (_session?.Case != load.Case)
         {
@@ -38,9 +38,9 @@ internal sealed class LoadServer(Func<LoadRequest, LoadCallers> connect, IKeyVal
         return number % 2 == 0 ? KeyRange.Key(name) : KeyRange.Prefix(name);
     }
 
-    private async Task HoldWatchesAsync(LoadRequest order)
+    private async Task HoldWatchesAsync(LoadRequest request)
     {
-        _idle ??= await Watches.OpenAsync(order.Case.Api, order.Endpoint, Enumerable.Range(0, IdleWatches).Select(IdleRange));
+        _idle ??= await Watches.OpenAsync(request.Case.Api, request.Endpoint, Enumerable.Range(0, IdleWatches).Select(IdleRange));
         await _idle.CheckIdleAsync();
     }
 }

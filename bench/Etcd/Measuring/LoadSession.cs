@@ -8,7 +8,7 @@ internal interface ILoadSession : IAsyncDisposable
 {
     LoadCase Case { get; }
 
-    Task<LoadOutcome> RunAsync(LoadRequest order);
+    Task<LoadOutcome> RunAsync(LoadRequest request);
 }
 
 /// <summary>A session of small puts, reads and transactions, which every API supports.</summary>
@@ -19,10 +19,10 @@ internal sealed class LoadSession : ILoadSession
     private readonly Watches? _watch;
     private readonly OpenPage? _page;
 
-    private LoadSession(LoadRequest order, LoadCallers callers, Watches? watch)
+    private LoadSession(LoadRequest request, LoadCallers callers, Watches? watch)
     {
-        (Case, _callers, _watch) = (order.Case, callers, watch);
-        _page = Case.Operation == LoadOperation.Page ? new OpenPage(order.Endpoint) : null;
+        (Case, _callers, _watch) = (request.Case, callers, watch);
+        _page = Case.Operation == LoadOperation.Page ? new OpenPage(request.Endpoint) : null;
         Func<int, Request> requestOf = Case.Operation switch { LoadOperation.Txn => callers.Transact, LoadOperation.Read => callers.Get, _ => callers.Put };
         _load = new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1)) { EffectOf = watch is null ? null : ArrivalAsync };
     }
@@ -30,12 +30,12 @@ internal sealed class LoadSession : ILoadSession
     public LoadCase Case { get; }
 
     /// <summary>Opens a session, which takes ownership of the callers.</summary>
-    public static async Task<LoadSession> OpenAsync(LoadRequest order, LoadCallers callers) => new(
-        order, callers, order.Case.Operation == LoadOperation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(LoadCallers.Keys.Bytes[0])]) : null);
+    public static async Task<LoadSession> OpenAsync(LoadRequest request, LoadCallers callers) => new(
+        request, callers, request.Case.Operation == LoadOperation.Event ? await Watches.OpenAsync(request.Case.Api, request.Endpoint, [KeyRange.Key(LoadCallers.Keys.Bytes[0])]) : null);
 
-    public async Task<LoadOutcome> RunAsync(LoadRequest order)
+    public async Task<LoadOutcome> RunAsync(LoadRequest request)
     {
-        Task<LoadOutcome> turn = Case.Operation == LoadOperation.Paced ? _load.RunPacedAsync(order.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(order.Requests, order.FirstKey);
+        Task<LoadOutcome> turn = Case.Operation == LoadOperation.Paced ? _load.RunPacedAsync(request.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(request.Requests, request.FirstKey);
         if (_page is not null) await _page.PollDuringAsync(turn);
         return await turn;
     }

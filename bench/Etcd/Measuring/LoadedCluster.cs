@@ -56,11 +56,11 @@ internal sealed class LoadedCluster : IDisposable
         (TimeSpan nodes, TimeSpan clients) = (_group.ProcessorTime, ClientsTime());
         TimeSpan loop = LoopTime;
         var others = new OthersMeter(() => _group.ProcessorTime + ClientsTime() + Linux.ProcessorTime(Environment.ProcessId));
-        var order = new WorkerRequest(OrderOf(load, requests) with { FirstKey = firstKey });
+        var request = new WorkerRequest(CreateRequest(load, requests) with { FirstKey = firstKey });
         LoadOutcome outcome = await AwakeAsync(async () =>
         {
             if (load.Operation == LoadOperation.Paced) await Task.Delay(WakeUp, cancellationToken);
-            return (await (_generator ?? _group.Nodes[0]).AskAsync(order, cancellationToken)).Outcome!;
+            return (await (_generator ?? _group.Nodes[0]).AskAsync(request, cancellationToken)).Outcome!;
         });
         (nodes, clients) = (_group.ProcessorTime - nodes, ClientsTime() - clients);
 
@@ -144,12 +144,12 @@ internal sealed class LoadedCluster : IDisposable
     private DEngineClient OpenClient() => Product.Tls is not { } tls ? LoadCallers.OpenClient(_group.Endpoints[0])
         : _kind.Api == Api.NativeTls ? BenchCredentials.OpenClient(_group.Endpoints[0], tls) : new(BenchCredentials.Anonymous(_group.Endpoints[0], tls));
 
-    private LoadRequest OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[load.IsAtFollower ? 1 : 0], Product.Tls, requests);
+    private LoadRequest CreateRequest(LoadCase load, int requests) => new(load, _group.Endpoints[load.IsAtFollower ? 1 : 0], Product.Tls, requests);
 
     private TimeSpan ClientsTime() => Clients.Aggregate(TimeSpan.Zero, (sum, client) => sum + client.ExactProcessorTime);
 
     private Task HoldWatchesAsync(CancellationToken cancellationToken) =>
-        _watcher?.AskAsync(new WorkerRequest(IdleWatches: OrderOf(_kind, 0)), cancellationToken) ?? Task.CompletedTask;
+        _watcher?.AskAsync(new WorkerRequest(IdleWatches: CreateRequest(_kind, 0)), cancellationToken) ?? Task.CompletedTask;
 
     private Task<T> AwakeAsync<T>(Func<Task<T>> work) => _group.AwakeAsync(work, Clients);
 }

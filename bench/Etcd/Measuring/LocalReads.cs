@@ -12,16 +12,16 @@ internal static class LocalReads
     private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(LoadCallers.Keys));
 
     /// <summary>Performs the reads. A failed read aborts the run.</summary>
-    public static LoadOutcome Run(LoadRequest order, IKeyValueClient client)
+    public static LoadOutcome Run(LoadRequest request, IKeyValueClient client)
     {
-        Func<byte[], int?> read = order.Case.Operation switch
+        Func<byte[], int?> read = request.Case.Operation switch
         {
             LoadOperation.LocalDictionary => Bare.Value,
             LoadOperation.LocalLease => FromEngine(client, ReadConsistency.Lease),
             _ => FromEngine(client, ReadConsistency.Eventual),
         };
         long begun = Stopwatch.GetTimestamp();
-        Read(read, order.Case.Operation == LoadOperation.LocalHot ? 1 : order.Case.Keys, order.Requests);
+        Read(read, request.Case.Operation == LoadOperation.LocalHot ? 1 : request.Case.Keys, request.Requests);
         return new LoadOutcome(Stopwatch.GetElapsedTime(begun).TotalSeconds, Latencies: [], Failed: 0, Error: null);
     }
 

@@ -36,10 +36,10 @@ internal static class DotNextNode
         using var cluster = new RaftCluster(configuration) { AuditTrail = log };
         cluster.StartAsync().GetAwaiter().GetResult();
         var loads = new LoadServer(_ => new LoadCallers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
-        return Worker.Serve(order =>
+        return Worker.Serve(request =>
         {
-            if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
-            return new WorkerReply(!cluster.LeadershipToken.IsCancellationRequested, loads.Serve(order));
+            if (request.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
+            return new WorkerReply(!cluster.LeadershipToken.IsCancellationRequested, loads.Serve(request));
         });
 
         async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. LoadCallers.Keys.Bytes[key], .. LoadCallers.Keys.Value]);

@@ -19,10 +19,10 @@ internal abstract class EtcdWorkload : ILoadSession
     private readonly KV.KVClient[] _stores;
     private TurnLoad? _load;
 
-    protected EtcdWorkload(LoadRequest order)
+    protected EtcdWorkload(LoadRequest loadRequest)
     {
-        Case = order.Case;
-        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => LoadCallers.OpenChannel(order.Endpoint, order.Tls))];
+        Case = loadRequest.Case;
+        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => LoadCallers.OpenChannel(loadRequest.Endpoint, loadRequest.Tls))];
         _stores = [.. _channels.Select(channel => new KV.KVClient(channel))];
         byte[] value = new byte[Case.ValueBytes];
         new Random(0).NextBytes(value);
@@ -42,26 +42,26 @@ internal abstract class EtcdWorkload : ILoadSession
     /// <summary>The exclusive upper bound of the random number that each request picks.</summary>
     protected virtual int Choices => Case.Keys;
 
-    public static async Task<ILoadSession> OpenAsync(LoadRequest order)
+    public static async Task<ILoadSession> OpenAsync(LoadRequest loadRequest)
     {
-        EtcdWorkload workload = order.Case.Operation switch
+        EtcdWorkload workload = loadRequest.Case.Operation switch
         {
-            LoadOperation.Fill => new Fill(order),
-            LoadOperation.Crowd => new Puts(order),
-            LoadOperation.FanOut => new FanOut(order),
-            LoadOperation.Update => new UpdateWorkload(order),
-            LoadOperation.Get => new Gets(order),
-            LoadOperation.List or LoadOperation.Seek => new Pages(order),
-            LoadOperation.Renew => new Renewals(order),
-            LoadOperation.Subscribe => new Subscriptions(order),
-            _ => throw new ArgumentOutOfRangeException(nameof(order), order.Case, "This case is not a workload."),
+            LoadOperation.Fill => new Fill(loadRequest),
+            LoadOperation.Crowd => new Puts(loadRequest),
+            LoadOperation.FanOut => new FanOut(loadRequest),
+            LoadOperation.Update => new UpdateWorkload(loadRequest),
+            LoadOperation.Get => new Gets(loadRequest),
+            LoadOperation.List or LoadOperation.Seek => new Pages(loadRequest),
+            LoadOperation.Renew => new Renewals(loadRequest),
+            LoadOperation.Subscribe => new Subscriptions(loadRequest),
+            _ => throw new ArgumentOutOfRangeException(nameof(loadRequest), loadRequest.Case, "This case is not a workload."),
         };
         await workload.PrepareAsync();
         return workload;
     }
 
-    public virtual Task<LoadOutcome> RunAsync(LoadRequest order) =>
-        (_load ??= new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
+    public virtual Task<LoadOutcome> RunAsync(LoadRequest request) =>
+        (_load ??= new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(request.Requests, request.FirstKey);
 
     /// <summary>Closes the connections, which also ends their streams.</summary>
     public ValueTask DisposeAsync()

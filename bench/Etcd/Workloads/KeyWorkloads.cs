@@ -5,7 +5,7 @@ using DEngine.Bench.Etcd.Rpc;
 namespace DEngine.Bench.Etcd.Workloads;
 
 /// <summary>Writes the keys of a case in transactions.</summary>
-internal sealed class Fill(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Fill(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     public const int Callers = 4;
 
@@ -21,12 +21,12 @@ internal sealed class Fill(LoadRequest order) : EtcdWorkload(order)
     };
 }
 
-internal sealed class Puts(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Puts(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     protected override Request RequestOf(int caller) => key => StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(key), Value = Value }).ResponseAsync;
 }
 
-internal sealed class Gets(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Gets(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     protected override Request RequestOf(int caller) => async key =>
     {
@@ -39,7 +39,7 @@ internal sealed class Gets(LoadRequest order) : EtcdWorkload(order)
 /// Paged range reads. Each request reads one page of the size that Kubernetes uses. A list goes through all keys at the revision of its first page, and a seek
 /// begins at a random key.
 /// </summary>
-internal sealed class Pages(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Pages(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     private const int Limit = 500;
 

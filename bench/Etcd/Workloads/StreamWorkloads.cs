@@ -6,7 +6,7 @@ using Grpc.Core;
 namespace DEngine.Bench.Etcd.Workloads;
 
 /// <summary>Each caller renews a lease of its own, on a stream of its own.</summary>
-internal sealed class Renewals(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Renewals(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     private const long Seconds = 3600;
 
@@ -30,7 +30,7 @@ internal sealed class Renewals(LoadRequest order) : EtcdWorkload(order)
 }
 
 /// <summary>Each request opens a watch from the current revision on its caller's stream, and then cancels it.</summary>
-internal sealed class Subscriptions(LoadRequest order) : EtcdWorkload(order)
+internal sealed class Subscriptions(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
 {
     protected override Request RequestOf(int caller)
     {

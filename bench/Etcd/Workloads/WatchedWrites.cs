@@ -10,7 +10,7 @@ using Grpc.Core;
 namespace DEngine.Bench.Etcd.Workloads;
 
 /// <summary>Writes that every watch gets. A request is one write, and a turn ends when the last event has arrived.</summary>
-internal abstract class WatchedWrites(LoadRequest order, int streams, int watchesEach, bool withPrevious) : EtcdWorkload(order)
+internal abstract class WatchedWrites(LoadRequest loadRequest, int streams, int watchesEach, bool withPrevious) : EtcdWorkload(loadRequest)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -18,11 +18,11 @@ internal abstract class WatchedWrites(LoadRequest order, int streams, int watche
     private TaskCompletionSource _arrived = new();
     private long _awaited;
 
-    public override async Task<LoadOutcome> RunAsync(LoadRequest order)
+    public override async Task<LoadOutcome> RunAsync(LoadRequest request)
     {
         long begun = Stopwatch.GetTimestamp();
-        Expect((long)order.Requests * streams * watchesEach);
-        LoadOutcome outcome = await base.RunAsync(order);
+        Expect((long)request.Requests * streams * watchesEach);
+        LoadOutcome outcome = await base.RunAsync(request);
         if (outcome.Failed == 0) await ArrivalAsync();
         return outcome with { Seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds };
     }
@@ -68,11 +68,11 @@ internal abstract class WatchedWrites(LoadRequest order, int streams, int watche
 /// Simulates service discovery with 1,000 watches of one prefix on ten streams. Each value begins with the time of its put, so the measured latencies are those
 /// of the events.
 /// </summary>
-internal sealed class FanOut(LoadRequest order) : WatchedWrites(order, streams: 10, watchesEach: 100, withPrevious: false)
+internal sealed class FanOut(LoadRequest loadRequest) : WatchedWrites(loadRequest, streams: 10, watchesEach: 100, withPrevious: false)
 {
     private readonly LatencyCounts _delays = new();
 
-    public override async Task<LoadOutcome> RunAsync(LoadRequest order) => await base.RunAsync(order) with { Latencies = _delays.Take() };
+    public override async Task<LoadOutcome> RunAsync(LoadRequest request) => await base.RunAsync(request) with { Latencies = _delays.Take() };
 
     protected override Request RequestOf(int caller) => key =>
     {
@@ -88,7 +88,7 @@ internal sealed class FanOut(LoadRequest order) : WatchedWrites(order, streams: 
 /// Simulates Kubernetes' update: a put if the key's revision is the known one, and otherwise a get and a retry. One watch receives each change with the
 /// previous value.
 /// </summary>
-internal sealed class UpdateWorkload(LoadRequest order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
+internal sealed class UpdateWorkload(LoadRequest loadRequest) : WatchedWrites(loadRequest, streams: 1, watchesEach: 1, withPrevious: true)
 {
     private long[] _revisions = [];
 

@@ -6,7 +6,7 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Library.Nodes;
 
 /// <summary>
-/// A child process that hosts one node at a time, together with the node's callers. It responds to each <see cref="NodeOrder"/> on its standard input with a
+/// A child process that hosts one node at a time, together with the node's callers. It responds to each <see cref="NodeRequest"/> on its standard input with a
 /// <see cref="NodeReply"/>. Any failure, including that of a single command, ends the process with a message.
 /// </summary>
 internal static class NodeHost
@@ -23,19 +23,19 @@ internal static class NodeHost
         ICounterNode? node = null;
         while (Console.ReadLine() is { } line)
         {
-            NodeOrder order = JsonSerializer.Deserialize<NodeOrder>(line)!;
-            Console.WriteLine(JsonSerializer.Serialize(ExecuteAsync(order).GetAwaiter().GetResult()));
+            NodeRequest request = JsonSerializer.Deserialize<NodeRequest>(line)!;
+            Console.WriteLine(JsonSerializer.Serialize(ExecuteAsync(request).GetAwaiter().GetResult()));
         }
 
         GC.KeepAlive(applicationObjects);
         return 0;
 
-        async Task<NodeReply> ExecuteAsync(NodeOrder order)
+        async Task<NodeReply> ExecuteAsync(NodeRequest request)
         {
-            if (order.Start is { } setup) node = await StartAsync(setup);
-            if (order.HandOver) await node!.HandOverAsync();
-            TurnResult? turn = order.Load is { } load ? await TimedCaller.RunTurnAsync(node!, load) : null;
-            if (order.Stop)
+            if (request.Start is { } setup) node = await StartAsync(setup);
+            if (request.HandOver) await node!.HandOverAsync();
+            TurnResult? turn = request.Load is { } load ? await TimedCaller.RunTurnAsync(node!, load) : null;
+            if (request.Stop)
             {
                 await node!.DisposeAsync();
                 node = null;

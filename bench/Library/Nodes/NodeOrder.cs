@@ -24,7 +24,7 @@ internal sealed record LoadTurn(int InFlight, int BatchSize, double Seconds, Sql
 /// <param name="Load">Runs a turn.</param>
 /// <param name="HandOver">Asks the leader to hand over to the first node.</param>
 /// <param name="Stop">Stops the node, and keeps the process.</param>
-internal sealed record NodeOrder(NodeSetup? Start = null, LoadTurn? Load = null, bool HandOver = false, bool Stop = false);
+internal sealed record NodeRequest(NodeSetup? Start = null, LoadTurn? Load = null, bool HandOver = false, bool Stop = false);
 
 /// <summary>A node's status after an order.</summary>
 /// <param name="IsLeader">Whether the node is the leader.</param>

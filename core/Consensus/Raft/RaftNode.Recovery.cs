@@ -36,7 +36,7 @@ public sealed partial class RaftNode
     /// </summary>
     private LogPosition RequiredLast =>
         !_recovery.IsLossAccepted ? LogPosition.Origin
-        : _recovery.IsLossOrdered ? _reports.LongestOfVoters(Membership)
+        : _recovery.IsLossAcceptedByOperator ? _reports.LongestOfVoters(Membership)
         : _reports.LongestOfMembers(Membership);
 
     /// <summary>Whether this node would campaign as soon as it counts toward a quorum.</summary>
@@ -231,7 +231,7 @@ public sealed partial class RaftNode
         AddOwnReport();
         if (Counts)
         {
-            if (_recovery is { IsLossAccepted: true, IsLossOrdered: false } && IsHeldByLearner) ReportHeldByLearner();
+            if (_recovery is { IsLossAccepted: true, IsLossAcceptedByOperator: false } && IsHeldByLearner) ReportHeldByLearner();
             return;
         }
 
@@ -262,7 +262,7 @@ public sealed partial class RaftNode
     private void AcceptLoss(RecoveryStage stage)
     {
         AddOwnReport();
-        _recovery.AcceptLoss(isOrdered: stage == RecoveryStage.LossOrdered);
+        _recovery.AcceptLoss(isByOperator: stage == RecoveryStage.LossOrdered);
         ReportRecovery(stage);
     }
 

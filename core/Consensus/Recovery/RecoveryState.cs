@@ -25,13 +25,13 @@ internal sealed class RecoveryState
     public bool IsLossAccepted { get; private set; }
 
     /// <summary>Whether it was an operator who accepted the loss. In that case, other nodes may hold more entries.</summary>
-    public bool IsLossOrdered { get; private set; }
+    public bool IsLossAcceptedByOperator { get; private set; }
 
     /// <summary>
     /// Null unless the node has accepted a data loss. Otherwise the highest term in which committed entries may have been given up although another node still
     /// holds them, or 0 if all members have reported and none holds any.
     /// </summary>
-    public long? GivenUpTerm => !IsLossAccepted ? null : IsLossOrdered ? _termAtStart : 0;
+    public long? GivenUpTerm => !IsLossAccepted ? null : IsLossAcceptedByOperator ? _termAtStart : 0;
 
     /// <summary>Whether the node holds entries that its cluster has given up (Y6, Y7). This is never reset.</summary>
     public bool IsAbandoned { get; private set; }
@@ -51,7 +51,7 @@ internal sealed class RecoveryState
         Reason = reason;
         Id = id;
         _termAtStart = term;
-        IsLossAccepted = IsLossOrdered = false;
+        IsLossAccepted = IsLossAcceptedByOperator = false;
     }
 
     /// <summary>Ends the recovery, because the node no longer lacks any data.</summary>
@@ -63,12 +63,12 @@ internal sealed class RecoveryState
     }
 
     /// <summary>Accepts the data loss, so that the node counts toward a quorum with the data that is left.</summary>
-    /// <param name="isOrdered">Whether an operator accepted the loss, in which case other nodes may hold more entries.</param>
-    public void AcceptLoss(bool isOrdered)
+    /// <param name="isByOperator">Whether an operator accepted the loss, in which case other nodes may hold more entries.</param>
+    public void AcceptLoss(bool isByOperator)
     {
         Invariant.Holds(IsRecovering && Reason != RecoveryReason.Superseded, "only a recovering node that is not a stale copy accepts a loss (Y3)", Reason, Id);
         IsLossAccepted = true;
-        IsLossOrdered |= isOrdered;
+        IsLossAcceptedByOperator |= isByOperator;
     }
 
     /// <summary>

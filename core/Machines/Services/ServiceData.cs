@@ -54,7 +54,7 @@ internal sealed record ServiceData(TimerSet Timers, EventLog Events, RememberedK
     {
         ServiceCommand.Fire when Timers.NextAt(now) is { } timer && timer.IsDueAt(now) => new(timer.Key, timer.Message, timer.Json),
         ServiceCommand.EndCall end when PendingCalls.Find(end.Id) is { } call => new(end.Id.Key, call.Message, call.Json, end.Outcome, end.Body),
-        ServiceCommand.Resolve order => FindFailed(order.Index)?.Command,
+        ServiceCommand.Resolve resolve => FindFailed(resolve.Index)?.Command,
         _ => null,
     };
 

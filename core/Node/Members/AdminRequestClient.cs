@@ -13,13 +13,13 @@ namespace DEngine.Core.Orders;
 /// </summary>
 internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
 {
-    private const int OrdersMax = 16;
+    private const int RequestsMax = 16;
 
     /// <summary>How long one attempt to join lasts, as a multiple of the maximum election timeout.</summary>
     private const int JoinTimeouts = 4;
 
-    private readonly List<PendingOrder> _orders = [];
-    private readonly MemberOrder? _ownOrder =
+    private readonly List<PendingOrder> _requests = [];
+    private readonly MemberOrder? _joinRequest =
         raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } ? MemberOrder.JoinSelf(raft.Id, address) : null;
 
     private PendingOrder? _joining;
@@ -28,107 +28,107 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
     private uint _turn;
 
     /// <summary>When <see cref="Tick"/> next has work to do, or null if it has none before an election timeout.</summary>
-    public TimeSpan? NextDeadline => _orders.Count > 0 ? _orders.Min(static order => order.NextAt) : WantsToJoin ? _nextJoinAt : null;
+    public TimeSpan? NextDeadline => _requests.Count > 0 ? _requests.Min(static adminRequest => adminRequest.NextAt) : WantsToJoin ? _nextJoinAt : null;
 
     /// <inheritdoc cref="Nodes.NodeOptions.JoinsByItself"/>
     public bool JoinsByItself { private get; init; } = true;
 
-    private bool WantsToJoin => JoinsByItself && _ownOrder is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
+    private bool WantsToJoin => JoinsByItself && _joinRequest is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
 
-    public PendingOrder Add(PendingOrder order)
+    public PendingOrder Add(PendingOrder adminRequest)
     {
-        Invariant.Holds(order.Order.IsWellFormed, "an admin request is validated before it is queued");
-        if (_orders.Count < OrdersMax) _orders.Add(order);
-        else order.Result = new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false);
-        return order;
+        Invariant.Holds(adminRequest.Request.IsWellFormed, "an admin request is validated before it is queued");
+        if (_requests.Count < RequestsMax) _requests.Add(adminRequest);
+        else adminRequest.Result = new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false);
+        return adminRequest;
     }
 
     public void Tick(TimeSpan now)
     {
-        if (WantsToJoin && now >= _nextJoinAt) _orders.Add(_joining = new PendingOrder(_ownOrder!, now + (options.ElectionTimeoutMax * JoinTimeouts)));
-        for (int i = _orders.Count - 1; i >= 0; i--)
+        if (WantsToJoin && now >= _nextJoinAt) _requests.Add(_joining = new PendingOrder(_joinRequest!, now + (options.ElectionTimeoutMax * JoinTimeouts)));
+        for (int i = _requests.Count - 1; i >= 0; i--)
         {
-            if (now >= _orders[i].NextAt) Advance(_orders[i], now);
+            if (now >= _requests[i].NextAt) Advance(_requests[i], now);
         }
     }
 
     public void OnResponse(NodeId from, OrderResponse response, TimeSpan now)
     {
-        if (_orders.Find(order => order.RequestId == response.Id && order.Target == from) is not { } order) return;
+        if (_requests.Find(adminRequest => adminRequest.RequestId == response.Id && adminRequest.Target == from) is not { } adminRequest) return;
         OrderAnswer answer = response.Answer;
 
         // A response that was sent without checking the token says nothing about another copy of the request.
-        order.MayHaveActed |= order.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
-        (order.RequestId, order.Token, order.Response, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
+        adminRequest.MayHaveActed |= adminRequest.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
+        (adminRequest.RequestId, adminRequest.Token, adminRequest.Response, adminRequest.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
 
         // A response that was delayed while this process was paused does not keep the request alive beyond its deadline.
-        if (now >= order.Deadline) order.NextAt = now;
+        if (now >= adminRequest.Deadline) adminRequest.NextAt = now;
         if (answer.IsFinal)
         {
-            End(order, now);
+            End(adminRequest, now);
         }
         else if (answer.Status == OrderStatus.NoLeader)
         {
-            order.Target = answer.Node;
+            adminRequest.Target = answer.Node;
             if (!answer.Node.IsNone) addresses.Keep(answer.Node, answer.Address);
         }
-        else if (order.Order is { Kind: OrderKind.StepDown, Node.IsNone: true })
+        else if (adminRequest.Request is { Kind: OrderKind.StepDown, Node.IsNone: true })
         {
-            order.Order = MemberOrder.StepDown(from);
+            adminRequest.Request = MemberOrder.StepDown(from);
         }
     }
 
-    private void Advance(PendingOrder order, TimeSpan now)
+    private void Advance(PendingOrder adminRequest, TimeSpan now)
     {
         // The first frames in each direction are lost while the connections are being opened. A request without a token has no effect, so it is safe to send
         // twice.
-        if (order is { RequestId: { } id, Token: 0 } && now < order.RepeatUntil)
+        if (adminRequest is { RequestId: { } id, Token: 0 } && now < adminRequest.RepeatUntil)
         {
-            order.NextAt = now + options.HeartbeatInterval < order.RepeatUntil ? now + options.HeartbeatInterval : order.RepeatUntil;
-            sender.Send(order.Target, RequestFor(order, id));
+            adminRequest.NextAt = now + options.HeartbeatInterval < adminRequest.RepeatUntil ? now + options.HeartbeatInterval : adminRequest.RepeatUntil;
+            sender.Send(adminRequest.Target, RequestFor(adminRequest, id));
             return;
         }
 
-        if (order.RequestId is not null)
+        if (adminRequest.RequestId is not null)
         {
-            order.MayHaveActed |= order.Token != 0;
-            (order.RequestId, order.Token, order.Target) = (null, 0, NodeId.None);
+            adminRequest.MayHaveActed |= adminRequest.Token != 0;
+            (adminRequest.RequestId, adminRequest.Token, adminRequest.Target) = (null, 0, NodeId.None);
         }
 
-        if (now >= order.Deadline)
+        if (now >= adminRequest.Deadline)
         {
-            End(order, now);
+            End(adminRequest, now);
             return;
         }
 
-        if (order.IsLocal && !raft.IsLeader)
+        if (adminRequest.IsLocal && !raft.IsLeader)
         {
-            order.NextAt = now + (options.HeartbeatInterval / 2);
+            adminRequest.NextAt = now + (options.HeartbeatInterval / 2);
             if (raft.Leader.IsNone) return;
-            order.Response = new OrderAnswer(OrderStatus.Done, raft.Leader);
-            End(order, now);
+            adminRequest.Response = new OrderAnswer(OrderStatus.Done, raft.Leader);
+            End(adminRequest, now);
             return;
         }
 
-        if (order.Target.IsNone) order.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
-        OrderRequest request = RequestFor(order, _nextId++);
-        (order.RequestId, order.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
-        order.NextAt = order.Token == 0 ? now + options.HeartbeatInterval : order.RepeatUntil;
-        if (order.Target == raft.Id) OnResponse(raft.Id, serve(raft.Id, request, now), now);
-        else sender.Send(order.Target, request);
+        if (adminRequest.Target.IsNone) adminRequest.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
+        OrderRequest request = RequestFor(adminRequest, _nextId++);
+        (adminRequest.RequestId, adminRequest.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
+        adminRequest.NextAt = adminRequest.Token == 0 ? now + options.HeartbeatInterval : adminRequest.RepeatUntil;
+        if (adminRequest.Target == raft.Id) OnResponse(raft.Id, serve(raft.Id, request, now), now);
+        else sender.Send(adminRequest.Target, request);
     }
 
     /// <summary>
     /// Builds the next message for an admin request. A 0.2 leader executes any request that is marked as checked, so only a node that has caught up sets that
     /// mark (A1). A request without a token may always have the mark, because it changes nothing, and its response reveals which release the leader runs.
     /// </summary>
-    private OrderRequest RequestFor(PendingOrder order, ulong id)
+    private OrderRequest RequestFor(PendingOrder adminRequest, ulong id)
     {
-        bool isJudgedAgain = raft.KnowsCallers(order.Target);
-        return new(id, order.Token, order.Order)
+        bool isJudgedAgain = raft.KnowsCallers(adminRequest.Target);
+        return new(id, adminRequest.Token, adminRequest.Request)
         {
-            IsChecked = order.Caller != default && (isJudgedAgain || order.HasCaughtUp || order.Token == 0),
-            Caller = isJudgedAgain ? order.Caller : default,
+            IsChecked = adminRequest.Caller != default && (isJudgedAgain || adminRequest.HasCaughtUp || adminRequest.Token == 0),
+            Caller = isJudgedAgain ? adminRequest.Caller : default,
         };
     }
 
@@ -140,14 +140,14 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
         return nodes[_turn++ % nodes.Length];
     }
 
-    private void End(PendingOrder order, TimeSpan now)
+    private void End(PendingOrder adminRequest, TimeSpan now)
     {
-        order.Result = new OrderResult(order.Response, order.MayHaveActed);
-        _orders.Remove(order);
-        if (order != _joining) return;
+        adminRequest.Result = new OrderResult(adminRequest.Response, adminRequest.MayHaveActed);
+        _requests.Remove(adminRequest);
+        if (adminRequest != _joining) return;
         _joining = null;
-        _nextJoinAt = order.Response.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
-        bool hasFailed = order.Response.IsFinal ? order.Response.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
-        if (hasFailed) raft.Effects.Events.Add(new JoinFailed(order.Order, order.Response));
+        _nextJoinAt = adminRequest.Response.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
+        bool hasFailed = adminRequest.Response.IsFinal ? adminRequest.Response.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
+        if (hasFailed) raft.Effects.Events.Add(new JoinFailed(adminRequest.Request, adminRequest.Response));
     }
 }

@@ -14,9 +14,9 @@ namespace DEngine.Core.Orders;
 /// </summary>
 internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, LeaderServices services, MessageSender sender, ulong firstToken)
 {
-    private const int OrdersMax = 256;
+    private const int RequestsMax = 256;
 
-    private readonly List<ServedAdminRequest> _orders = [];
+    private readonly List<ServedAdminRequest> _requests = [];
     private ulong _lastToken = firstToken >> 1;
 
     /// <summary>Called when this leader responds that an admin request is done.</summary>
@@ -34,9 +34,9 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         }
 
         OrderAnswer response;
-        if (_orders.Find(order => order.Token == request.Token && order.Term == raft.Term) is { } served)
+        if (_requests.Find(adminRequest => adminRequest.Token == request.Token && adminRequest.Term == raft.Term) is { } served)
         {
-            _orders.Remove(served);
+            _requests.Remove(served);
             response = Decide(served, request.Order, objection, now);
             if (response.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, response));
             served.LastStatus = response.Status;
@@ -49,15 +49,15 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         }
 
         if (response.IsFinal) return new OrderResponse(request.Id, 0, response);
-        if (_orders.Count == OrdersMax) _orders.RemoveAt(0);
+        if (_requests.Count == RequestsMax) _requests.RemoveAt(0);
         (served.Token, served.MembershipIndex) = (++_lastToken, raft.MembershipIndex);
-        _orders.Add(served);
+        _requests.Add(served);
         return new OrderResponse(request.Id, served.Token, response);
     }
 
     public void OnProbe(NodeId from, JoinProbe probe)
     {
-        if (probe.Address is not null) _orders.Find(order => order.ProbeId == probe.Id)?.OnReached(probe, raft.StampOf(from).Directory);
+        if (probe.Address is not null) _requests.Find(adminRequest => adminRequest.ProbeId == probe.Id)?.OnReached(probe, raft.StampOf(from).Directory);
         else if (OwnProbe(probe.Id) is { Address: not null } own) sender.Send(from, own);
     }
 
@@ -67,24 +67,24 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
-    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder order, OrderStatus? objection, TimeSpan now)
+    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder adminRequest, OrderStatus? objection, TimeSpan now)
     {
         if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
         if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);
         if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
         if (objection is { } status) return new OrderAnswer(status);
-        if (order.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
-        OrderAnswer response = served.Decide(order, now);
-        if (response.Status == OrderStatus.NotHeard && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id)
+        if (adminRequest.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
+        OrderAnswer response = served.Decide(adminRequest, now);
+        if (response.Status == OrderStatus.NotHeard && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id)
         {
-            if (order.Kind == OrderKind.Join) raft.OnInvited(order.Node);
-            addresses.Keep(order.Node, order.Address);
-            sender.Send(order.Node, new JoinProbe(served.ProbeId));
+            if (adminRequest.Kind == OrderKind.Join) raft.OnInvited(adminRequest.Node);
+            addresses.Keep(adminRequest.Node, adminRequest.Address);
+            sender.Send(adminRequest.Node, new JoinProbe(served.ProbeId));
         }
-        else if (order.Kind == OrderKind.JoinSelf && response.Status > OrderStatus.Done && order.Node != raft.Id)
+        else if (adminRequest.Kind == OrderKind.JoinSelf && response.Status > OrderStatus.Done && adminRequest.Node != raft.Id)
         {
-            raft.Effects.Events.Add(new JoinFailed(order, response));
-            if (response.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(order.Node, raft.StampOf(order.Node).Directory);
+            raft.Effects.Events.Add(new JoinFailed(adminRequest, response));
+            if (response.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(adminRequest.Node, raft.StampOf(adminRequest.Node).Directory);
         }
 
         return response;

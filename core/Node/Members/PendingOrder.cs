@@ -22,7 +22,7 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>The outcome, or null while the request is in progress.</summary>
     public OrderResult? Result { get; internal set; }
 
-    internal MemberOrder Order { get; set; } = order;
+    internal MemberOrder Request { get; set; } = order;
 
     /// <summary>The caller who submitted the request, or <c>default</c> if authentication is not enabled as far as this node knows.</summary>
     internal CallerMark Caller { get; init; }

@@ -42,30 +42,30 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
     /// <summary>
     /// Takes the next step for the request, and returns the response. The leader must be confirmed, its membership committed, and no other change in progress.
     /// </summary>
-    public OrderAnswer Decide(MemberOrder order, TimeSpan now) => order.Kind switch
+    public OrderAnswer Decide(MemberOrder adminRequest, TimeSpan now) => adminRequest.Kind switch
     {
-        OrderKind.Join or OrderKind.JoinSelf => Join(order, now),
-        OrderKind.Change => Change(order, now),
-        OrderKind.Transfer => Transfer(order.Node, now),
-        OrderKind.StepDown => order.Node == raft.Id ? StepDown(now) : Done,
-        _ => throw new InvariantViolationException($"unknown admin request {order.Kind}"),
+        OrderKind.Join or OrderKind.JoinSelf => Join(adminRequest, now),
+        OrderKind.Change => Change(adminRequest, now),
+        OrderKind.Transfer => Transfer(adminRequest.Node, now),
+        OrderKind.StepDown => adminRequest.Node == raft.Id ? StepDown(now) : Done,
+        _ => throw new InvariantViolationException($"unknown admin request {adminRequest.Kind}"),
     };
 
-    private OrderAnswer Join(MemberOrder order, TimeSpan now)
+    private OrderAnswer Join(MemberOrder adminRequest, TimeSpan now)
     {
-        NodeId node = order.Node;
+        NodeId node = adminRequest.Node;
         Member? known = raft.Membership.Find(node);
-        if (known is not null && order.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
-        if (known is { Address: var present } && order.Address == present) return Done;
+        if (known is not null && adminRequest.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
+        if (known is { Address: var present } && adminRequest.Address == present) return Done;
 
         // A migrated log has no addresses, so the directory distinguishes a restarting learner from another node with the same ID.
         bool isMigratedLearner = raft.History.Root == Applier.MigratedBranch && known is { Address: null, Identity: var directory }
             && (directory.IsNone || directory == raft.StampOf(node).Directory);
-        if (order.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
+        if (adminRequest.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
         var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
-        if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;
-        if (order.Kind == OrderKind.JoinSelf && raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.WasRemoved, node);
-        string? address = order.Address ?? _reached.Address;
+        if (adminRequest.Kind == OrderKind.JoinSelf && known is not null) return taken;
+        if (adminRequest.Kind == OrderKind.JoinSelf && raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.WasRemoved, node);
+        string? address = adminRequest.Address ?? _reached.Address;
         foreach (ref readonly Member other in raft.Membership.Members)
         {
             if (address is not null && other.Address == address) return new OrderAnswer(OrderStatus.AddressTaken, other.Id, address);
@@ -79,22 +79,22 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         // The response may have come through a different address. A leader cannot test its own address, so it leaves that to the next leader.
         if (node == raft.Id && !IsOnlyServer) return StepDown(now);
         if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
-        if (known is { IsVoter: var isVoter }) return Propose(order, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
+        if (known is { IsVoter: var isVoter }) return Propose(adminRequest, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
         MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
         if (_reached.IsWitness) attributes |= MemberAttributes.Witness;
-        return Propose(order, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);
+        return Propose(adminRequest, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);
     }
 
-    private OrderAnswer Change(MemberOrder order, TimeSpan now)
+    private OrderAnswer Change(MemberOrder adminRequest, TimeSpan now)
     {
         List<MembershipChange> changes = [];
-        foreach (NodeId node in order.Removed)
+        foreach (NodeId node in adminRequest.Removed)
         {
             if (raft.Membership.IsMember(node)) changes.Add(new MembershipChange(node, MembershipTarget.Removed, StaysOut: true));
             else if (!raft.Membership.WasRemoved(node)) return new OrderAnswer(OrderStatus.NotMember, node);
         }
 
-        foreach (NodeId node in order.Promoted)
+        foreach (NodeId node in adminRequest.Promoted)
         {
             if (raft.Membership.Find(node) is not { } member) return new OrderAnswer(OrderStatus.NotJoined, node);
             if (member.IsVoter) continue;
@@ -111,9 +111,9 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         if (!next.IsQuorum(IsHeard)) return new OrderAnswer(OrderStatus.NoQuorum);
 
         // The next leader continues the request. If no current voter remains, this node leads through the change and then transfers leadership.
-        if (!order.Removed.Contains(raft.Id)) return Propose(order, [.. changes], now);
+        if (!adminRequest.Removed.Contains(raft.Id)) return Propose(adminRequest, [.. changes], now);
         if (!services.EndAll(now)) return new OrderAnswer(OrderStatus.Busy);
-        return HandOver(voter => !order.Removed.Contains(voter), now) is { } status ? new OrderAnswer(status) : Propose(order, [.. changes], now);
+        return HandOver(voter => !adminRequest.Removed.Contains(voter), now) is { } status ? new OrderAnswer(status) : Propose(adminRequest, [.. changes], now);
     }
 
     private OrderAnswer Transfer(NodeId node, TimeSpan now)
@@ -144,13 +144,13 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
 
     private bool IsHeard(NodeId member) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } peer && peer.ConfirmedRound >= Round);
 
-    private OrderAnswer Propose(MemberOrder order, MembershipChange[] changes, TimeSpan now)
+    private OrderAnswer Propose(MemberOrder adminRequest, MembershipChange[] changes, TimeSpan now)
     {
         Membership before = raft.Membership;
         MembershipStatus status = raft.ChangeMembership(changes, now);
         if (status == MembershipStatus.WouldStop) return new OrderAnswer(OrderStatus.NoQuorum);
-        Invariant.Holds(status == MembershipStatus.Proposed, "an admin request is validated before it is proposed", status, order);
-        raft.Effects.Events.Add(new ChangeProposed(changes, order, before));
+        Invariant.Holds(status == MembershipStatus.Proposed, "an admin request is validated before it is proposed", status, adminRequest);
+        raft.Effects.Events.Add(new ChangeProposed(changes, adminRequest, before));
         return new OrderAnswer(OrderStatus.Begun);
     }
 }

@@ -97,9 +97,9 @@ public sealed record MemberOrder
 
     internal static MemberOrder Read(ref BodyReader body)
     {
-        var order = new MemberOrder(body.Enum<OrderKind>(), new NodeId(body.UInt32()), body.Address(), body.Nodes(), body.Nodes());
-        body.Require(order.IsWellFormed);
-        return order;
+        var adminRequest = new MemberOrder(body.Enum<OrderKind>(), new NodeId(body.UInt32()), body.Address(), body.Nodes(), body.Nodes());
+        body.Require(adminRequest.IsWellFormed);
+        return adminRequest;
     }
 
     internal void Write(ref BodyWriter body) => body.Byte((byte)Kind).UInt32(Node.Value).Address(Address).Nodes(_promoted).Nodes(_removed);

@@ -15,14 +15,14 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// </summary>
 internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions options)
 {
-    private readonly List<PendingOrder> _orders = [];
+    private readonly List<PendingOrder> _adminRequests = [];
     private readonly List<Asked> _asked = [];
 
-    public bool HasOrders => _orders.Count > 0;
+    public bool HasAdminRequests => _adminRequests.Count > 0;
 
-    public void OnGiven(PendingOrder order)
+    public void OnGiven(PendingOrder adminRequest)
     {
-        if (order.Result is null) _orders.Add(order);
+        if (adminRequest.Result is null) _adminRequests.Add(adminRequest);
     }
 
     public void OnSent(NodeId target, OrderRequest request, TimeSpan now)
@@ -33,11 +33,11 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
             return;
         }
 
-        PendingOrder? order = _orders.Find(given => given.RequestId == request.Id);
-        if (order is null && !IsOwnJoin(request.Order)) throw Wrong(request, "sends a request message without a pending admin request");
-        if (now >= order?.Deadline) throw Wrong(request, "sends a request after the deadline");
-        if (order is null) _asked.RemoveAll(asked => asked.Order is null);
-        _asked.Add(new Asked(order, target, request));
+        PendingOrder? adminRequest = _adminRequests.Find(given => given.RequestId == request.Id);
+        if (adminRequest is null && !IsOwnJoin(request.Order)) throw Wrong(request, "sends a request message without a pending admin request");
+        if (now >= adminRequest?.Deadline) throw Wrong(request, "sends a request after the deadline");
+        if (adminRequest is null) _asked.RemoveAll(asked => asked.AdminRequest is null);
+        _asked.Add(new Asked(adminRequest, target, request));
     }
 
     public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> told)
@@ -47,41 +47,41 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         open.Response = adminResponse;
 
         // The node may have abandoned the request, in which case it ignores a late response.
-        if (open.Order is { Result: { Answer.IsFinal: true } result } order && order.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
+        if (open.AdminRequest is { Result: { Answer.IsFinal: true } result } adminRequest && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
             throw Wrong(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
-        if (told.Exists(happened => happened is JoinFailed) && (open.Order is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
+        if (told.Exists(happened => happened is JoinFailed) && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
             throw Wrong(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 
     public void OnPass(TimeSpan now)
     {
-        for (int i = _orders.Count - 1; i >= 0; i--) JudgeEnd(_orders[i], now);
+        for (int i = _adminRequests.Count - 1; i >= 0; i--) JudgeEnd(_adminRequests[i], now);
     }
 
-    private void JudgeEnd(PendingOrder order, TimeSpan now)
+    private void JudgeEnd(PendingOrder adminRequest, TimeSpan now)
     {
-        if (order.Result is not { } result)
+        if (adminRequest.Result is not { } result)
         {
-            if (now > order.Deadline + Bounds.ForTimeout(options)) throw new ViolationException($"OPR {raft.Id} has not ended {order.Order} long after its deadline");
+            if (now > adminRequest.Deadline + Bounds.ForTimeout(options)) throw new ViolationException($"OPR {raft.Id} has not ended {adminRequest.Request} long after its deadline");
             return;
         }
 
-        if (!result.Answer.IsFinal && now < order.Deadline) throw new ViolationException($"OPR {raft.Id} gives up {order.Order} before its deadline");
-        if (!result.Answer.IsFinal && !order.MayHaveActed && _asked.Find(asked => asked.Order == order && asked.MayHaveActed) is { } unsure)
+        if (!result.Answer.IsFinal && now < adminRequest.Deadline) throw new ViolationException($"OPR {raft.Id} gives up {adminRequest.Request} before its deadline");
+        if (!result.Answer.IsFinal && !adminRequest.MayHaveActed && _asked.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
             throw Wrong(unsure.Request, "forgets that a leader may have acted");
-        _asked.RemoveAll(asked => asked.Order == order);
-        _orders.Remove(order);
+        _asked.RemoveAll(asked => asked.AdminRequest == adminRequest);
+        _adminRequests.Remove(adminRequest);
     }
 
-    private bool IsOwnJoin(MemberOrder order) =>
-        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } && order == MemberOrder.JoinSelf(raft.Id, address);
+    private bool IsOwnJoin(MemberOrder adminRequest) =>
+        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } && adminRequest == MemberOrder.JoinSelf(raft.Id, address);
 
     private ViolationException Wrong(in OrderRequest request, string what) => new($"OPR {raft.Id} {what}, for {request.Order}");
 
     /// <summary>A request message that was sent for an admin request or, if there is none, for the node's own join.</summary>
-    private sealed class Asked(PendingOrder? order, NodeId target, OrderRequest request)
+    private sealed class Asked(PendingOrder? adminRequest, NodeId target, OrderRequest request)
     {
-        public PendingOrder? Order => order;
+        public PendingOrder? AdminRequest => adminRequest;
 
         public NodeId Target => target;
 

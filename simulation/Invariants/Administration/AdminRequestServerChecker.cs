@@ -60,7 +60,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
     private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> told, TimeSpan now)
     {
-        (MemberOrder order, OrderAnswer adminResponse) = (request.Order, response.Answer);
+        (MemberOrder adminRequest, OrderAnswer adminResponse) = (request.Order, response.Answer);
         bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
         if (hasActed != (adminResponse.Status == OrderStatus.Begun)) return hasActed ? "although it has acted" : "although it has not acted";
         if (response.Id != request.Id || (response.Token == 0) != (adminResponse.IsFinal || !raft.IsLeader)) return "with a wrong request ID or token";
@@ -88,57 +88,57 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (adminResponse.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
         // An admin request that takes leadership away waits for the leader services.
-        if (HasLeaderServices() && EndsLeadership(order))
+        if (HasLeaderServices() && EndsLeadership(adminRequest))
         {
             if (adminResponse.Status == OrderStatus.Busy) return null;
             if (adminResponse.Status == OrderStatus.Begun) return "while its leader services are running";
         }
 
         // An admin request that lets the leader choose its successor may wait for a voter that is alive, but has yet to confirm the round.
-        bool mayAwaitVoter = order.Kind != OrderKind.Transfer && EndsLeadership(order)
+        bool mayAwaitVoter = adminRequest.Kind != OrderKind.Transfer && EndsLeadership(adminRequest)
             && OtherServers().Any(other => !IsHeard(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
         if (adminResponse.Status == OrderStatus.Busy && mayAwaitVoter) return null;
 
-        bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
-        bool isRejected = isOfOther && order.Kind == OrderKind.JoinSelf && adminResponse.IsFinal && adminResponse.Status != OrderStatus.Done;
+        bool isOfOther = adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
+        bool isRejected = isOfOther && adminRequest.Kind == OrderKind.JoinSelf && adminResponse.IsFinal && adminResponse.Status != OrderStatus.Done;
         if (told.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
-        if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? order.Node : NodeId.None)) return $"and probes {_probe.Target}";
+        if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? adminRequest.Node : NodeId.None)) return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
-        return IsTrue(order, adminResponse, served, now) ? null : "which is incorrect";
+        return IsTrue(adminRequest, adminResponse, served, now) ? null : "which is incorrect";
     }
 
-    private bool IsTrue(MemberOrder order, OrderAnswer adminResponse, Served served, TimeSpan now)
+    private bool IsTrue(MemberOrder adminRequest, OrderAnswer adminResponse, Served served, TimeSpan now)
     {
         NodeId node = adminResponse.Node;
         bool IsThere(NodeId voter) => IsHeard(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
-        return (adminResponse.Status, order.Kind) switch
+        return (adminResponse.Status, adminRequest.Kind) switch
         {
-            (OrderStatus.Begun, _) => IsBegun(order, served),
-            (OrderStatus.Done, OrderKind.Transfer) => order.Node == raft.Id,
-            (OrderStatus.Done, OrderKind.StepDown) => order.Node != raft.Id,
-            (OrderStatus.Done, OrderKind.Change) => order.Promoted.ToArray().All(_members.IsVoter) && order.Removed.ToArray().All(_members.WasRemoved),
+            (OrderStatus.Begun, _) => IsBegun(adminRequest, served),
+            (OrderStatus.Done, OrderKind.Transfer) => adminRequest.Node == raft.Id,
+            (OrderStatus.Done, OrderKind.StepDown) => adminRequest.Node != raft.Id,
+            (OrderStatus.Done, OrderKind.Change) => adminRequest.Promoted.ToArray().All(_members.IsVoter) && adminRequest.Removed.ToArray().All(_members.WasRemoved),
             (OrderStatus.Done, _) =>
-                _members.Find(order.Node) is { } member && (order.Address is null ? IsHeard(member.Id, served) : member.Address == order.Address),
-            (OrderStatus.Busy, not OrderKind.Change) => order.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsHeard(other, served)),
+                _members.Find(adminRequest.Node) is { } member && (adminRequest.Address is null ? IsHeard(member.Id, served) : member.Address == adminRequest.Address),
+            (OrderStatus.Busy, not OrderKind.Change) => adminRequest.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsHeard(other, served)),
             (OrderStatus.NotHeard, OrderKind.Change or OrderKind.Transfer) => _members.IsMember(node) && !IsHeard(node, served),
-            (OrderStatus.NotHeard, _) => order.Address is null || served.Reached.Address is null || served.Reached.Address == order.Address,
+            (OrderStatus.NotHeard, _) => adminRequest.Address is null || served.Reached.Address is null || served.Reached.Address == adminRequest.Address,
             (OrderStatus.NotCaughtUp, OrderKind.Transfer) => raft.ProgressOf(node) is { Counts: false },
             (OrderStatus.NotCaughtUp, _) => !_members.IsVoter(node) && ChangeChecker.Lags(raft, options, node),
-            (OrderStatus.NoQuorum, _) => !ChangeChecker.IsMajority(VotersAfter(order), IsThere) || !Majorities.Agree(_members, voter => IsThere(voter.Id)),
-            (OrderStatus.NotJoined, _) => order.Promoted.Contains(node) && !_members.IsMember(node),
-            (OrderStatus.NotMember, _) => !_members.IsMember(node) && (order.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
+            (OrderStatus.NoQuorum, _) => !ChangeChecker.IsMajority(VotersAfter(adminRequest), IsThere) || !Majorities.Agree(_members, voter => IsThere(voter.Id)),
+            (OrderStatus.NotJoined, _) => adminRequest.Promoted.Contains(node) && !_members.IsMember(node),
+            (OrderStatus.NotMember, _) => !_members.IsMember(node) && (adminRequest.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
             (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
             (OrderStatus.ReadOnly, _) => _members.FindOrDefault(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
             (OrderStatus.Outdated, _) => adminResponse.Level == _members.Level && raft.StampOf(node).Incarnation.Level < adminResponse.Level,
             (OrderStatus.Witness, _) => _members.IsWitness(node),
             (OrderStatus.WasRemoved, OrderKind.JoinSelf) => _members.WasRemoved(node),
             (OrderStatus.LastVoter, OrderKind.Change) =>
-                VotersAfter(order) is var left && (left.Length == 0 || ChangeChecker.IsMajority(left, _members.IsWitness)),
+                VotersAfter(adminRequest) is var left && (left.Length == 0 || ChangeChecker.IsMajority(left, _members.IsWitness)),
             (OrderStatus.LastVoter, _) => !OtherServers().Any(),
-            (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != order.Address
-                && (order.Kind == OrderKind.JoinSelf || served.Reached != (order.Address, taken.Identity)),
+            (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != adminRequest.Address
+                && (adminRequest.Kind == OrderKind.JoinSelf || served.Reached != (adminRequest.Address, taken.Identity)),
             (OrderStatus.AddressTaken, _) => _members.FindOrDefault(node).Address is { } address && address == adminResponse.Address,
-            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && adminResponse.Address == served.Reached.Address && adminResponse.Address != order.Address,
+            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && adminResponse.Address == served.Reached.Address && adminResponse.Address != adminRequest.Address,
             _ => false,
         };
     }
@@ -147,39 +147,39 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     /// Returns true if the action that the leader started is correct for the request. Leadership goes only to a voter that has responded since the request
     /// arrived, and a change must leave a majority of such voters.
     /// </summary>
-    private bool IsBegun(MemberOrder order, Served served)
+    private bool IsBegun(MemberOrder adminRequest, Served served)
     {
         NodeId target = raft.TransferTarget;
         if (!target.IsNone && !IsHeard(target, served)) return false;
-        if (order.Kind == OrderKind.Transfer) return target == order.Node;
-        if (order.Kind == OrderKind.Change)
+        if (adminRequest.Kind == OrderKind.Transfer) return target == adminRequest.Node;
+        if (adminRequest.Kind == OrderKind.Change)
         {
-            NodeId[] removed = order.Removed.ToArray();
+            NodeId[] removed = adminRequest.Removed.ToArray();
             bool handsOver = removed.Contains(raft.Id) && OtherServers().Except(removed).Any(other => IsHeard(other, served));
             return handsOver != target.IsNone && !removed.Contains(target) && removed.All(node => _members.IsMember(node) || _members.WasRemoved(node))
-                && order.Promoted.ToArray().All(node => _members.IsVoter(node) || IsHeard(node, served))
-                && ChangeChecker.IsMajority(VotersAfter(order), voter => IsHeard(voter, served))
-                && (handsOver || raft.Membership.Voters.SequenceEqual(VotersAfter(order)));
+                && adminRequest.Promoted.ToArray().All(node => _members.IsVoter(node) || IsHeard(node, served))
+                && ChangeChecker.IsMajority(VotersAfter(adminRequest), voter => IsHeard(voter, served))
+                && (handsOver || raft.Membership.Voters.SequenceEqual(VotersAfter(adminRequest)));
         }
 
-        if (order.Kind == OrderKind.StepDown || (order.Node == raft.Id && OtherServers().Any())) return order.Node == raft.Id && !target.IsNone;
-        Member? known = _members.Find(order.Node);
-        if (raft.Membership.Find(order.Node) is not { } joined || joined.IsVoter != _members.IsVoter(order.Node)) return false;
-        if (order.Kind == OrderKind.JoinSelf && (known is not null || _members.WasRemoved(order.Node))) return false;
-        return joined.Address == (order.Address ?? joined.Address) && !_members.Members.ToArray().Any(member => member.Address == joined.Address)
-            && (order.Node == raft.Id || served.Reached == (joined.Address, known?.Identity ?? served.Reached.Directory));
+        if (adminRequest.Kind == OrderKind.StepDown || (adminRequest.Node == raft.Id && OtherServers().Any())) return adminRequest.Node == raft.Id && !target.IsNone;
+        Member? known = _members.Find(adminRequest.Node);
+        if (raft.Membership.Find(adminRequest.Node) is not { } joined || joined.IsVoter != _members.IsVoter(adminRequest.Node)) return false;
+        if (adminRequest.Kind == OrderKind.JoinSelf && (known is not null || _members.WasRemoved(adminRequest.Node))) return false;
+        return joined.Address == (adminRequest.Address ?? joined.Address) && !_members.Members.ToArray().Any(member => member.Address == joined.Address)
+            && (adminRequest.Node == raft.Id || served.Reached == (joined.Address, known?.Identity ?? served.Reached.Directory));
     }
 
-    private bool EndsLeadership(MemberOrder order) => order.Kind switch
+    private bool EndsLeadership(MemberOrder adminRequest) => adminRequest.Kind switch
     {
-        OrderKind.Transfer => order.Node != raft.Id,
-        OrderKind.Change => order.Removed.Contains(raft.Id),
-        _ => order.Node == raft.Id && OtherServers().Any(),
+        OrderKind.Transfer => adminRequest.Node != raft.Id,
+        OrderKind.Change => adminRequest.Removed.Contains(raft.Id),
+        _ => adminRequest.Node == raft.Id && OtherServers().Any(),
     };
 
     private IEnumerable<NodeId> OtherServers() => _members.Voters.ToArray().Where(voter => voter != raft.Id && !_members.IsWitness(voter));
 
-    private NodeId[] VotersAfter(MemberOrder order) => [.. _members.Voters.ToArray().Union(order.Promoted.ToArray()).Except(order.Removed.ToArray()).Order()];
+    private NodeId[] VotersAfter(MemberOrder adminRequest) => [.. _members.Voters.ToArray().Union(adminRequest.Promoted.ToArray()).Except(adminRequest.Removed.ToArray()).Order()];
 
     private bool HasConfirmed(NodeId member, Served served) => (member == raft.Id ? raft.Round : raft.ProgressOf(member)?.ConfirmedRound) > served.RoundBefore;
 

@@ -51,7 +51,7 @@ internal sealed class AdministrationChecker(
         if (_isPlain) return;
         _standing.BeforeFrame(from, sender);
         if (kind == MessageKind.OrderRequest) _server.BeforeRequest();
-        if (kind is MessageKind.OrderRequest or MessageKind.OrderResponse) _routes?.OnOrder();
+        if (kind is MessageKind.OrderRequest or MessageKind.OrderResponse) _routes?.OnAdminRequest();
     }
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
@@ -62,7 +62,7 @@ internal sealed class AdministrationChecker(
         _standing.OnFrame(heard, told);
         if (!heard.IsValid) return;
         if (heard.Kind == MessageKind.OrderRequest) _server.OnRequest(heard.As<OrderRequest>(), told, _now);
-        if (heard.Kind == MessageKind.OrderRequest) _routes?.AfterOrder(heard.As<OrderRequest>().Order);
+        if (heard.Kind == MessageKind.OrderRequest) _routes?.AfterAdminRequest(heard.As<OrderRequest>().Order);
         if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told);
         if (heard.Kind == MessageKind.JoinProbe) _server.OnProbe(heard.As<JoinProbe>(), sender.Directory);
     }
@@ -77,7 +77,7 @@ internal sealed class AdministrationChecker(
         else if (kind == MessageKind.IdentityNotice) _standing.OnNoticeSent(target);
     }
 
-    public void OnOrder(PendingOrder order) => _client.OnGiven(order);
+    public void OnAdminRequest(PendingOrder adminRequest) => _client.OnGiven(adminRequest);
 
     public void OnEvent(NodeEvent happened)
     {
@@ -89,7 +89,7 @@ internal sealed class AdministrationChecker(
     {
         _now = now;
         _routes?.NoteMembers();
-        if (_client.HasOrders) _routes?.OnOrder();
+        if (_client.HasAdminRequests) _routes?.OnAdminRequest();
         _promotions.BeforePass(now);
     }
 

@@ -20,8 +20,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     private Membership _members = raft.Membership;
     private IReadOnlyList<PeerRoute>? _routes;
     private int _peerChanges;
-    private bool _hasOrder;
-    private TimeSpan? _orderAt;
+    private bool _hasAdminRequest;
+    private TimeSpan? _adminRequestAt;
 
     /// <summary>
     /// Until the first pass at or after this time, a route may appear or disappear although nothing has changed. It is null if no route may do so.
@@ -29,17 +29,17 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     private TimeSpan? _guestsUntil;
 
     /// <summary>Records an admin request or a response to one, which may name any node and any address.</summary>
-    public void OnOrder() => _hasOrder = true;
+    public void OnAdminRequest() => _hasAdminRequest = true;
 
     /// <summary>
     /// Checks that an address enters the log only if it was the leader's first choice for reaching the node, because otherwise the response may have come
     /// through another address.
     /// </summary>
-    public void AfterOrder(MemberOrder order)
+    public void AfterAdminRequest(MemberOrder adminRequest)
     {
-        bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
-        if (hasJoined && RouteTo(order.Node)?.Addresses[0] != raft.Membership.FindOrDefault(order.Node).Address)
-            throw Wrong(order.Node, "has not tried the address that it assigns to");
+        bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
+        if (hasJoined && RouteTo(adminRequest.Node)?.Addresses[0] != raft.Membership.FindOrDefault(adminRequest.Node).Address)
+            throw Wrong(adminRequest.Node, "has not tried the address that it assigns to");
     }
 
     public void NoteMembers()
@@ -64,11 +64,11 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         NoteMembers();
         if (_mayJoin && !raft.Leader.IsNone) _used.Add(raft.Leader);
-        if (_hasOrder) _orderAt = now;
-        if (_hasOrder || _used.Count > 0) _guestsUntil = now + _guestTime;
+        if (_hasAdminRequest) _adminRequestAt = now;
+        if (_hasAdminRequest || _used.Count > 0) _guestsUntil = now + _guestTime;
         foreach (NodeId peer in _used) _usedAt[peer] = now;
         _used.Clear();
-        _hasOrder = false;
+        _hasAdminRequest = false;
 
         bool hasChanged = !ReferenceEquals(_members, raft.Membership) || _peerChanges != raft.PeerChanges;
         bool isPublished = !ReferenceEquals(_routes, routes());
@@ -92,7 +92,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
             string?[] said = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];
-            bool isGuest = peer != raft.Id && (now - _orderAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
+            bool isGuest = peer != raft.Id && (now - _adminRequestAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
             if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))
                 throw Wrong(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
         }

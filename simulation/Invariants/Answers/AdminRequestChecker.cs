@@ -22,8 +22,8 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Whether a process that received an admin request is still running and has not finished it.</summary>
     public bool IsAnyPending => _open.Exists(given => given.Node.Life == given.Life);
 
-    public void OnGiven(SimulatedNode node, MemberOrder order, PendingOrder pending) =>
-        _open.Add(new Given(node, order, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
+    public void OnGiven(SimulatedNode node, MemberOrder adminRequest, PendingOrder pending) =>
+        _open.Add(new Given(node, adminRequest, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
 
     /// <summary>Checks the admin requests that have finished. Call it after each event at a node.</summary>
     public void Look(SimulatedNode node)
@@ -41,13 +41,13 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Checks a membership change that a leader has appended to its log in the given term.</summary>
     public void OnProposed(SimulatedNode leader, long term, ChangeProposed proposed)
     {
-        if (proposed.Order is { Kind: not OrderKind.JoinSelf } order && !_uncertain.Contains(order))
+        if (proposed.Order is { Kind: not OrderKind.JoinSelf } adminRequest && !_uncertain.Contains(adminRequest))
         {
-            List<Given> givers = _open.FindAll(given => given.Order == order);
+            List<Given> givers = _open.FindAll(given => given.AdminRequest == adminRequest);
 
             // A deposed leader may still have a copy of the request in its inbox. What it appends after a later term has committed can never be committed.
             bool isSuperseded = term < world.States.Last.Term;
-            if (givers.Count == 0 && !isSuperseded) throw new ViolationException($"OPR {leader.Id} executes {order}, which has already ended");
+            if (givers.Count == 0 && !isSuperseded) throw new ViolationException($"OPR {leader.Id} executes {adminRequest}, which has already ended");
             if (givers.Count == 1) givers[0].HasActed = true;
         }
 
@@ -81,17 +81,17 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
     private void Judge(Given given, OrderResult result)
     {
-        string said = $"OPR {given.Node.Id} reports for {given.Order}: {result.Answer.Status}";
+        string said = $"OPR {given.Node.Id} reports for {given.AdminRequest}: {result.Answer.Status}";
         if (given.HasActed && !result.MayHaveActed)
             throw new ViolationException($"{said}, and that nothing has changed, but a leader has executed the request");
-        if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.Order);
+        if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.AdminRequest);
         if (!result.Answer.IsFinal) return;
         Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];
         if (!meanwhile.Any(members => IsTrue(given, result.Answer, members)))
             throw new ViolationException($"{said} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
-    private bool IsTrue(Given given, in OrderAnswer response, Membership members) => (response.Status, given.Order) switch
+    private bool IsTrue(Given given, in OrderAnswer response, Membership members) => (response.Status, given.AdminRequest) switch
     {
         (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
         (OrderStatus.Done, { Kind: OrderKind.Change } change) =>
@@ -104,19 +104,19 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
         (OrderStatus.NotMember, _) => !members.IsMember(response.Node),
         (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(response.Node) && !members.IsVoter(response.Node),
         (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(response.Node)?.Address == response.Address,
-        (OrderStatus.LastVoter, var order) => IsShortOfServers(order, members),
-        (OrderStatus.OtherAddress, var order) => order.Address != response.Address,
+        (OrderStatus.LastVoter, var adminRequest) => IsShortOfServers(adminRequest, members),
+        (OrderStatus.OtherAddress, var adminRequest) => adminRequest.Address != response.Address,
         _ => false,
     };
 
-    private static bool IsShortOfServers(MemberOrder order, Membership members)
+    private static bool IsShortOfServers(MemberOrder adminRequest, Membership members)
     {
-        NodeId[] left = [.. members.Voters.ToArray().Union(order.Promoted.ToArray()).Except(order.Removed.ToArray())];
+        NodeId[] left = [.. members.Voters.ToArray().Union(adminRequest.Promoted.ToArray()).Except(adminRequest.Removed.ToArray())];
         int servers = left.Count(voter => !members.IsWitness(voter));
-        return order.Kind == OrderKind.Change ? servers == 0 || servers < left.Length - servers : servers == 1;
+        return adminRequest.Kind == OrderKind.Change ? servers == 0 || servers < left.Length - servers : servers == 1;
     }
 
-    private sealed record Given(SimulatedNode Node, MemberOrder Order, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
+    private sealed record Given(SimulatedNode Node, MemberOrder AdminRequest, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
     {
         /// <summary>The nodes that have been the leader since the request was submitted.</summary>
         public HashSet<NodeId> Leaders { get; } = [];

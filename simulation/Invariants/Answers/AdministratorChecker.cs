@@ -46,7 +46,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
                 if (branch.At(index).IsAdministrator(mark.Login) && user != AccessFields.Root) continue;
                 if (!branch.At(index).IsAdministrator(mark.Login)) world.Contents.Add(Quantity.FormerAdministrators);
                 TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 4;
-                _open.Add(new Given(node.SubmitOrder(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.Login, branch, index));
+                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.Login, branch, index));
             }
         }
     }

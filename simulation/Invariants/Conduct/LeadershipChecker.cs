@@ -17,7 +17,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
     private (TimeSpan Since, long Term, long Index) _waiting;
 
     /// <summary>Whether this node has a pending admin request from an operator, which it may serve itself in any pass.</summary>
-    public bool HasOrder { get; set; }
+    public bool HasAdminRequest { get; set; }
 
     public void OnFrame(in ReceivedFrame heard, in RoleState before, TimeSpan now)
     {
@@ -50,7 +50,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
         TimeSpan bound = Bounds.ForTimeout(options);
         if (!raft.IsAlone && !IsHeardByQuorum(now - bound, surely: false)) throw Slow("has not heard from a quorum for a long time, but continues to lead");
         if (!raft.IsAlone && disk.HasHung(bound, now)) throw Slow("leads on a disk that hangs");
-        if (HasOrder || hasDiskTrouble) _mayTransferAt = now;
+        if (HasAdminRequest || hasDiskTrouble) _mayTransferAt = now;
         if (!raft.TransferTarget.IsNone && !(now - _mayTransferAt <= bound))
             throw Dear($"transfers leadership to {raft.TransferTarget}, or keeps trying to, although its disk works and there was no recent request");
     }

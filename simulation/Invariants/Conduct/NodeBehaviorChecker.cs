@@ -23,7 +23,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// </summary>
 internal sealed class NodeBehaviorChecker
 {
-    private readonly List<PendingOrder> _orders = [];
+    private readonly List<PendingOrder> _adminRequests = [];
     private readonly Node _node;
     private readonly RaftNode _raft;
     private readonly INetwork _network;
@@ -160,10 +160,10 @@ internal sealed class NodeBehaviorChecker
             Successors.OnNamed(_raft.TransferTarget, _now);
         }
 
-        foreach (PendingOrder order in _orders) Successors.OnOrder(order.Order, _now);
+        foreach (PendingOrder adminRequest in _adminRequests) Successors.OnAdminRequest(adminRequest.Request, _now);
         _reign.OnPass(_stance, _now);
-        if (_reign.HasOrder) _orders.RemoveAll(order => order.Result is not null);
-        _reign.HasOrder = _orders.Count > 0;
+        if (_reign.HasAdminRequest) _adminRequests.RemoveAll(adminRequest => adminRequest.Result is not null);
+        _reign.HasAdminRequest = _adminRequests.Count > 0;
         if (_raft.IsLeader) _traffic.OnPass(_now);
         Advance();
         _replies.OnPass(_now);
@@ -173,10 +173,10 @@ internal sealed class NodeBehaviorChecker
         GateChecker.Judge(_node, _now);
     }
 
-    public void OnOrder(PendingOrder order)
+    public void OnAdminRequest(PendingOrder adminRequest)
     {
-        _orders.Add(order);
-        _reign.HasOrder = true;
+        _adminRequests.Add(adminRequest);
+        _reign.HasAdminRequest = true;
     }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)

@@ -33,16 +33,16 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
 
     public void OnFrame(in ReceivedFrame heard, TimeSpan now)
     {
-        if (heard.Kind == MessageKind.OrderRequest) OnOrder(heard.As<OrderRequest>().Order, now);
+        if (heard.Kind == MessageKind.OrderRequest) OnAdminRequest(heard.As<OrderRequest>().Order, now);
         if (heard.Kind == MessageKind.MemoryNotice && heard.As<MemoryNotice>() is { ReportsFullDisk: true } notice)
             _fullDisks[heard.From] = (heard.IsValid && notice.Term == _raft.Term ? notice.Term : 0, now);
     }
 
     /// <summary>Called whenever the node may act on an admin request.</summary>
-    public void OnOrder(MemberOrder order, TimeSpan now)
+    public void OnAdminRequest(MemberOrder adminRequest, TimeSpan now)
     {
-        if (order.Kind == OrderKind.Transfer) OnNamed(order.Node, now);
-        foreach (NodeId removed in order.Removed) _excludedAt[removed] = now;
+        if (adminRequest.Kind == OrderKind.Transfer) OnNamed(adminRequest.Node, now);
+        foreach (NodeId removed in adminRequest.Removed) _excludedAt[removed] = now;
     }
 
     /// <summary>An operator or the leader preference has named the target of a transfer.</summary>

@@ -17,15 +17,15 @@ internal sealed class AlarmModel(ServiceCodec codec)
         (ApplyContext context, MachineCoverage.Decoded step) = (applied.Context, codec.Decode(applied.Command, applied.Reply));
         if (step.Command is AlarmService.Snooze && context.Version < 2)
             throw new InvalidOperationException($"a command of version 2 has entered the log under version {context.Version}");
-        if (applied.Order is { } order) _failures.OnResolved(order.Index, step.Command!);
+        if (applied.AdminRequest is { } adminRequest) _failures.OnResolved(adminRequest.Index, step.Command!);
         else if (applied.Kept is { IsTimer: false } result) _calls.OnResult(context.Time, context.Term, result, step.Command!, applied.Outside!);
         if (applied.Kept is { } kept && step.Failure is not null && !(kept.IsTimer && step.Failure == ReferenceReplica.Halted) && context.Level >= FeatureLevel.Fifth)
             _failures.OnThrown(context.Index, kept, step.Command!);
 
-        if (applied.Order is { IsRetry: false }) step = default;
+        if (applied.AdminRequest is { IsRetry: false }) step = default;
         object? done = step.Failure is null ? step.Command : null;
         ServiceData data = ((IServiceHolder)applied.State).Service.Applied;
-        _timers.OnApplied(ServiceTime.Of(context), applied.Order is null ? applied.TimerKey : null, step, applied.Timers);
+        _timers.OnApplied(ServiceTime.Of(context), applied.AdminRequest is null ? applied.TimerKey : null, step, applied.Timers);
         _calls.OnApplied(context, done, data.PendingCalls.All.Select(call => call.Id));
         _failures.OnApplied(done, data);
         if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)

@@ -31,7 +31,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     private double _resolveChance;
 
     /// <summary>The operator's last admin request, which may be sent again.</summary>
-    private ServiceCommand.Resolve? _order;
+    private ServiceCommand.Resolve? _lastResolve;
 
     private StateMachineChecker Books => world.Machine!;
 
@@ -63,8 +63,8 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     private void Resolve()
     {
         if (service.Published.Failed.ToArray() is not [_, ..] failed) return;
-        if (_order is null || _random.Chance(0.8)) _order = new(failed[_random.Next(failed.Length)].Index, IsRetry: _random.Chance(0.7));
-        node.Submit(node.OwnReplica!, _order);
+        if (_lastResolve is null || _random.Chance(0.8)) _lastResolve = new(failed[_random.Next(failed.Length)].Index, IsRetry: _random.Chance(0.7));
+        node.Submit(node.OwnReplica!, _lastResolve);
         world.Contents.Add(Quantity.ResolvedFailures);
     }
 

@@ -40,7 +40,7 @@ internal sealed class StepParser(RunPlan plan)
         ["reset"] = words => new WireStep(words.Client(plan, words.Next("a client")), IsReset: true),
         ["hang"] = words => new WireStep(words.Client(plan, words.Next("a client")), IsReset: false),
         ["members"] = ReadMembers,
-        ["order"] = ReadOrder,
+        ["order"] = ReadAdminRequest,
         ["replace"] = words => new ReplaceStep(words.Node(plan), words.For()),
         ["wipe"] = words => new WipeStep(words.Node(plan), words.For()),
         ["image"] = words => new ImageStep(words.Node(plan)),
@@ -284,7 +284,7 @@ internal sealed class StepParser(RunPlan plan)
     }
 
     /// <summary>Parses an admin request: the node that receives it, followed by the action and the nodes that it affects.</summary>
-    private AdminRequestStep ReadOrder(Words words)
+    private AdminRequestStep ReadAdminRequest(Words words)
     {
         int asked = words.Node(plan);
         AdminRequestVerb verb = words.Skip("join") ? AdminRequestVerb.Join : words.Skip("misjoin") ? AdminRequestVerb.Misjoin : words.Skip("transfer") ? AdminRequestVerb.Transfer : AdminRequestVerb.Change;

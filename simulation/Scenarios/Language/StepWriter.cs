@@ -56,7 +56,7 @@ internal static class StepWriter
         HealStep => "heal",
         WireStep wire => $"{(wire.IsReset ? "reset" : "hang")} c{wire.Client}",
         MembershipStep members => $"members n{members.Node + 1}{string.Concat(members.Changes.Select(c => $" n{c.Node + 1} {c.Target.ToString().ToLowerInvariant()}"))}",
-        AdminRequestStep order => $"order n{order.Node + 1} {Ordered(order)}{For(order.Patience)}",
+        AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{For(adminRequest.Patience)}",
         ReplaceStep replace => $"replace n{replace.Node + 1}{For(replace.Patience)}",
         WipeStep wipe => $"wipe n{wipe.Node + 1}{For(wipe.Down)}",
         ImageStep image => $"image n{image.Node + 1}",
@@ -221,10 +221,10 @@ internal static class StepWriter
         _ => " keeping some of what was not synced",
     };
 
-    private static string Ordered(AdminRequestStep order) => order.Verb switch
+    private static string WriteAdminRequest(AdminRequestStep adminRequest) => adminRequest.Verb switch
     {
-        AdminRequestVerb.Change => string.Join(' ', order.Changes.Select(c => $"{(c.Target == MembershipTarget.Voter ? "promote" : "remove")} n{c.Node + 1}")),
-        AdminRequestVerb.Transfer => order.Changes.Count == 0 ? "transfer" : $"transfer to n{order.Changes[0].Node + 1}",
-        _ => $"{order.Verb.ToString().ToLowerInvariant()} n{order.Changes[0].Node + 1}",
+        AdminRequestVerb.Change => string.Join(' ', adminRequest.Changes.Select(c => $"{(c.Target == MembershipTarget.Voter ? "promote" : "remove")} n{c.Node + 1}")),
+        AdminRequestVerb.Transfer => adminRequest.Changes.Count == 0 ? "transfer" : $"transfer to n{adminRequest.Changes[0].Node + 1}",
+        _ => $"{adminRequest.Verb.ToString().ToLowerInvariant()} n{adminRequest.Changes[0].Node + 1}",
     };
 }

@@ -70,9 +70,9 @@ internal sealed class NodeRemoval
             case MembershipStep members:
                 List<MemberChange> changes = [.. members.Changes.Where(c => Moved(c.Node) is not null).Select(c => c with { Node = Moved(c.Node)!.Value })];
                 return Moved(members.Node) is { } whom && changes.Count > 0 ? new MembershipStep(whom, changes) : null;
-            case AdminRequestStep order:
-                return Moved(order.Node) is { } given && order.Changes.All(c => Moved(c.Node) is not null)
-                    ? order with { Node = given, Changes = [.. order.Changes.Select(c => c with { Node = Moved(c.Node)!.Value })] }
+            case AdminRequestStep adminRequest:
+                return Moved(adminRequest.Node) is { } given && adminRequest.Changes.All(c => Moved(c.Node) is not null)
+                    ? adminRequest with { Node = given, Changes = [.. adminRequest.Changes.Select(c => c with { Node = Moved(c.Node)!.Value })] }
                     : null;
             case MisplaceStep misplace:
                 return Moved(misplace.Node) is { } place && Moved(misplace.From) is { } source ? misplace with { Node = place, From = source } : null;

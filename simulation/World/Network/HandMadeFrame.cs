@@ -50,7 +50,7 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
         MessageKind.ReadIndexResponse => Encode(new ReadIndexResponse(IdOf(MessageKind.ReadIndexRequest), Has("refused") ? -1 : Number("index"))),
         MessageKind.FillRequest => Encode(new FillRequest(step.Anchor, Number("index"))),
         MessageKind.FillAnswer => Encode(new FillAnswer(step.Anchor, step.Position, step.Entries.Count), new(Entries())),
-        MessageKind.OrderRequest => Encode(new OrderRequest(Id, (ulong)Number("token"), Order())),
+        MessageKind.OrderRequest => Encode(new OrderRequest(Id, (ulong)Number("token"), CreateAdminRequest())),
         MessageKind.OrderResponse =>
             Encode(new OrderResponse(IdOf(MessageKind.OrderRequest), (ulong)Number("token"), new OrderAnswer((OrderStatus)Number("answer"), Named))),
         MessageKind.JoinProbe => Encode(new JoinProbe(Id, Has("answers") ? world.Addresses.Of(sender.Position) : null)),
@@ -65,7 +65,7 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
 
     private SnapshotId SnapshotOf(SimulatedNode leader) => Has("size") ? new SnapshotId(step.Position, Number("size"), Checksum: 0) : leader.Node!.Raft.Snapshot;
 
-    private MemberOrder Order() => (OrderKind)Number("order") switch
+    private MemberOrder CreateAdminRequest() => (OrderKind)Number("order") switch
     {
         OrderKind.Join => MemberOrder.Join(Named, address: null),
         OrderKind.JoinSelf => MemberOrder.JoinSelf(Named, world.Addresses.Of(sender.Position) ?? "nowhere"),

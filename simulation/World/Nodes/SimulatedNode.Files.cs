@@ -62,9 +62,9 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Closes the node's files, as an embedded engine does when it stops while its process keeps running.</summary>
-    private void CloseFiles(bool isInOrder)
+    private void CloseFiles(bool isCleanStop)
     {
-        if (isInOrder && !Faults.HasRejected) Syncs.OnLogFinished();
+        if (isCleanStop && !Faults.HasRejected) Syncs.OnLogFinished();
         foreach (IDisposable storage in _storages) storage.Dispose();
         Holdings.OnClosed(Disk.OpenFiles);
     }

@@ -178,12 +178,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return isProposed;
     }
 
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan patience, CallerMark? caller = null)
+    public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan patience, CallerMark? caller = null)
     {
         PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + patience, named) : Running.SubmitOrder(order, Now + patience);
-        _conduct!.OnOrder(pending);
-        _administration!.OnOrder(pending);
-        _world.Orders.OnGiven(this, order, pending);
+        _conduct!.OnAdminRequest(pending);
+        _administration!.OnAdminRequest(pending);
+        _world.AdminRequests.OnGiven(this, order, pending);
         OnInput();
         return pending;
     }
@@ -505,7 +505,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 Home.Memberships.OnAsked(Position, [.. replacement.Changes]);
                 break;
             case ChangeProposed proposed:
-                if (!HasForeignDirectory) _world.Orders.OnProposed(this, ReportedTerm, proposed);
+                if (!HasForeignDirectory) _world.AdminRequests.OnProposed(this, ReportedTerm, proposed);
                 Home.Memberships.OnAsked(Position, [.. proposed.Changes]);
                 break;
             case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:

@@ -87,14 +87,14 @@ internal sealed partial class SimulatedNode : IStopView
         if (_plan.Clocks.IsBounded && !_isStopHeldUp && Now - _stopBegan > longest)
             throw new ViolationException($"STOP {Id} has taken {(Now - _stopBegan).TotalMilliseconds} ms to stop; {longest.TotalMilliseconds} are allowed");
 
-        bool isInOrder = !Running.IsStorageFull && _worker.HasNotedEnd;
+        bool isCleanStop = !Running.IsStorageFull && _worker.HasNotedEnd;
         if (!Running.IsStorageFull && Durable.IsWriting)
             throw new ViolationException($"STOP {Id} had free space, but has not written everything that was submitted");
-        if (isInOrder) _world.Contents.Add(Quantity.StopNotes);
+        if (isCleanStop) _world.Contents.Add(Quantity.StopNotes);
         if (_ledAtStop && Running.Raft is { IsLeader: false, Leader.IsNone: false }) _world.Contents.Add(Quantity.StopHandOvers);
-        CloseFiles(isInOrder);
+        CloseFiles(isCleanStop);
         Crash(Unsynced.Stays);
-        _logBytesAtStop = isInOrder ? CountLogBytes() : null;
+        _logBytesAtStop = isCleanStop ? CountLogBytes() : null;
         return _stopDown;
     }
 

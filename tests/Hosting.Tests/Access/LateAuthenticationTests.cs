@@ -18,7 +18,7 @@ public sealed class LateAuthenticationTests
         await SecuredCluster.SecureAsync(engine);
 
         Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(stranger, MembershipAdmin.TransferOrder(1), default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(stranger, MembershipAdmin.CreateTransferRequest(1), default)));
         Assert.Equal(0, backup.Length);
     }
 

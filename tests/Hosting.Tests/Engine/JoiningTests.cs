@@ -143,8 +143,8 @@ public sealed class JoiningTests
     private static void Wipe(EngineCluster cluster, int node) =>
         Directory.Delete(Path.Combine(cluster.OptionsOf(node).Cluster.DbRootDir, $"{node}"), recursive: true);
 
-    private static async Task AssertRejectedAsync(Task order, string reason) =>
-        Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidRequestException>(() => order)).Message, StringComparison.Ordinal);
+    private static async Task AssertRejectedAsync(Task request, string reason) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidRequestException>(() => request)).Message, StringComparison.Ordinal);
 
     private static async Task<string> MembersAsync(EmbeddedEngine engine) =>
         string.Join(", ", (await engine.GetStatusAsync()).Members.Select(member => $"{member.Id} {member.Status}"));

@@ -8,7 +8,7 @@ using static DEngine.Server.Tests.CommandLine.Till;
 namespace DEngine.Server.Tests.CommandLine;
 
 /// <summary>What an operator sees of calls and of failed timers and results, and <c>dengine machine give-up</c>, <c>retry</c> and <c>drop</c>.</summary>
-public sealed class ServiceOrderTests
+public sealed class ServiceAdminTests
 {
     private readonly Till _till = new();
 

@@ -23,7 +23,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         int written = await RepeatDuringAsync(i => client.PutAsync($"key{i}", $"{i}").AsTask(), async () =>
         {
-            await OrderAsync(cluster, "remove", $"{leader}");
+            await RunAdminCommandAsync(cluster, "remove", $"{leader}");
             await cluster.UntilLoggedAsync(leader, Removed);
         });
 
@@ -41,8 +41,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 2) { Founder = 1 };
         await StartAsync(cluster, 1, 2);
-        await OrderAsync(cluster, "promote", "2");
-        await OrderAsync(cluster, "remove", "2");
+        await RunAdminCommandAsync(cluster, "promote", "2");
+        await RunAdminCommandAsync(cluster, "remove", "2");
         for (int restart = 1; restart <= 5; restart++)
         {
             await cluster[2].KillAsync();
@@ -54,7 +54,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
             Assert.Equal(Voters(1), await MembersAsync(cluster, 1));
         }
 
-        await OrderAsync(cluster, "join", "2", "--address", cluster.Addresses[1]);
+        await RunAdminCommandAsync(cluster, "join", "2", "--address", cluster.Addresses[1]);
         await cluster[2].UntilSaidAsync("PROMOTED TO VOTER");
         Assert.Equal(Voters(1, 2), await MembersAsync(cluster, 1));
     }
@@ -80,7 +80,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
             cluster.Start(node);
             await cluster[node].UntilSaidAsync($"dengine replace {node}");
             Assert.Equal(all, (await MembersAsync(cluster, other)).Replace($"{node} replaced", $"{node} active", StringComparison.Ordinal));
-            await OrderAsync(cluster, "replace", $"{node}");
+            await RunAdminCommandAsync(cluster, "replace", $"{node}");
             Assert.Equal(all, await MembersAsync(cluster, node));
         }
     }
@@ -92,7 +92,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     {
         using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
         await StartAsync(cluster, 1, 2);
-        await OrderAsync(cluster, "promote", "2");
+        await RunAdminCommandAsync(cluster, "promote", "2");
         cluster.LearnerStatus = "active";
         await StartAsync(cluster, 3);
         Assert.EndsWith("3 no_vote", await MembersAsync(cluster, 1), StringComparison.Ordinal);
@@ -101,11 +101,11 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await RepeatDuringAsync(_ => client.GetAsync("key").AsTask(), async () =>
         {
             Stopwatch watch = Stopwatch.StartNew();
-            Task promotion = OrderAsync(cluster, "promote", "3");
+            Task promotion = RunAdminCommandAsync(cluster, "promote", "3");
             Session transfer = await cluster.Run("transfer", "3");
             output.WriteLine($"the transfer ended after {watch.ElapsedMilliseconds} ms: {transfer.Out}{transfer.Error}");
             await promotion;
-            if (transfer.ExitCode != 0) await OrderAsync(cluster, "transfer", "3");
+            if (transfer.ExitCode != 0) await RunAdminCommandAsync(cluster, "transfer", "3");
         });
 
         await cluster.UntilLoggedAsync(3, "Became leader");
@@ -121,12 +121,12 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await StartAsync(old, 1);
         for (int i = 0; i < 10; i++) await old.PutAsync($"key{i}", $"{i}");
         string backup = old.DataOf(1) + ".snap";
-        await OrderAsync(old, "snapshot", "save", backup);
+        await RunAdminCommandAsync(old, "snapshot", "save", backup);
 
         using RealCluster cluster = new(RealCluster.Quick) { Founder = 1 };
         Assert.Equal(0, (await Session.Run("snapshot", "restore", backup, "--config", cluster.Configure(1))).ExitCode);
         await StartAsync(cluster, 1, 2, 3);
-        await OrderAsync(cluster, "promote", "2", "3");
+        await RunAdminCommandAsync(cluster, "promote", "2", "3");
 
         using NodeEyes eyes = new(cluster);
         for (int node = 1; node <= 3; node++)
@@ -147,13 +147,13 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     /// <summary>Retries an admin request while its outcome is unknown, because a busy machine may take longer than a node waits.</summary>
-    private static async Task OrderAsync(RealCluster cluster, params string[] order)
+    private static async Task RunAdminCommandAsync(RealCluster cluster, params string[] arguments)
     {
         DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
         Session response;
-        do response = await cluster.Run(order);
+        do response = await cluster.Run(arguments);
         while (response.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);
-        Assert.True(response.ExitCode == 0, $"{string.Join(' ', order)}: {response.Error}");
+        Assert.True(response.ExitCode == 0, $"{string.Join(' ', arguments)}: {response.Error}");
     }
 
     /// <summary>Returns the members as a node sees them once it is up to date.</summary>

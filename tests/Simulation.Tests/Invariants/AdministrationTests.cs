@@ -35,19 +35,19 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
-        MemberOrder order = MemberOrder.Transfer(N2);
+        MemberOrder request = MemberOrder.Transfer(N2);
         void Respond(ulong token, OrderStatus status, params NodeEvent[] told)
         {
             checker.BeforeRequest();
             if (status == OrderStatus.Begun) Assert.True(stage.Raft(1).TransferLeadership(N2, stage[1].Now));
             checker.OnSent(new OrderResponse(1, token + 1, new OrderAnswer(status)));
-            checker.OnRequest(new OrderRequest(1, token, order), [.. told], stage[1].Now);
+            checker.OnRequest(new OrderRequest(1, token, request), [.. told], stage[1].Now);
         }
 
         Respond(0, OrderStatus.Confirming);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
-        Respond(1, OrderStatus.Busy, new OrderAnswered(order, default));
-        Red("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(order, default)));
+        Respond(1, OrderStatus.Busy, new OrderAnswered(request, default));
+        Red("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(request, default)));
     }
 
     [Fact]
@@ -55,11 +55,11 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestClientChecker(stage.Raft(2), stage.Options);
-        MemberOrder order = MemberOrder.Transfer(N3);
-        checker.OnGiven(new PendingOrder(order, Ms(100)));
+        MemberOrder request = MemberOrder.Transfer(N3);
+        checker.OnGiven(new PendingOrder(request, Ms(100)));
         checker.OnPass(Ms(100));
         Red("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
-        Red("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, order), default));
+        Red("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, request), default));
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class ElectionConductTests
         Red("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
         Red("TERM", "there was no recent request", () => checker.OnPass(led, Ms(1)));
-        checker.HasOrder = true;
+        checker.HasAdminRequest = true;
         checker.OnPass(led, Ms(1));
     }
 

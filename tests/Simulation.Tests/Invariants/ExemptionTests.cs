@@ -20,7 +20,7 @@ public sealed class ExemptionTests
         var stage = new Stage();
         (AcceptedLossExemption losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
         Assert.False(losses.ExcusesLeader(log, log.Last));
-        losses.OnAccepted(log, isOrdered: false);
+        losses.OnAccepted(log, isRequestedByAdmin: false);
         losses.OnElected(2);
         Assert.False(losses.ExcusesLeader(log, LogPosition.Origin));
         Assert.False(losses.ExcusesFork(2));

@@ -65,11 +65,11 @@ public sealed class MemberTests
     public void An_admin_request_is_executed_only_while_it_is_pending_and_is_reported_done_only_when_it_is()
     {
         var stage = new Stage("drop n2>n1 OrderRequest");
-        AdminRequestChecker checker = stage.World.Orders;
-        MemberOrder order = MemberOrder.Change([], [N3]);
-        var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], order, stage.Raft(1).Membership);
+        AdminRequestChecker checker = stage.World.AdminRequests;
+        MemberOrder request = MemberOrder.Change([], [N3]);
+        var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], request, stage.Raft(1).Membership);
         Red("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
-        stage[2].SubmitOrder(order, Ms(1000));
+        stage[2].SubmitAdminRequest(request, Ms(1000));
         checker.OnProposed(stage[1], term: 1, proposed);
         Red("OPR", "the members were", () => _ = new Stage("drop n2>n1 OrderRequest; order n2 remove n3; wait 1ms; send n1>n2 OrderResponse answer Done; wait 1ms"));
     }
@@ -80,7 +80,7 @@ public sealed class MemberTests
         var stage = new Stage("isolate n1; wait 70ms; elect n2; wait 50ms");
         var proposed = new ChangeProposed(
             [new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], MemberOrder.Change([], [N3]), stage.Raft(1).Membership);
-        stage.World.Orders.OnProposed(stage[1], term: 1, proposed);
-        Red("OPR", "which has already ended", () => stage.World.Orders.OnProposed(stage[2], stage.Raft(2).Term, proposed));
+        stage.World.AdminRequests.OnProposed(stage[1], term: 1, proposed);
+        Red("OPR", "which has already ended", () => stage.World.AdminRequests.OnProposed(stage[2], stage.Raft(2).Term, proposed));
     }
 }

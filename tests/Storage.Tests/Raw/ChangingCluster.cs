@@ -51,7 +51,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
     /// <summary>
     /// Retries an admin request at random nodes until it is done. Faults pause if that takes long, because it needs a responsive majority.
     /// </summary>
-    public void Order(Func<RawNode, TimeSpan, RawRequest> order)
+    public void SubmitAdminRequest(Func<RawNode, TimeSpan, RawRequest> adminRequest)
     {
         TimeSpan began = Now;
         bool hadFaults = HasFaults;
@@ -59,7 +59,7 @@ internal sealed class ChangingCluster(int seed) : IDisposable
         {
             Assert.True(Now - began < TimeSpan.FromMinutes(2), $"The order has not been done: {request?.Reason}");
             HasFaults = hadFaults && Now - began < TimeSpan.FromSeconds(15);
-            if (request?.Outcome != RawOutcome.Pending) request = order(this[AnyNode()], Now);
+            if (request?.Outcome != RawOutcome.Pending) request = adminRequest(this[AnyNode()], Now);
         }
 
         HasFaults = hadFaults;

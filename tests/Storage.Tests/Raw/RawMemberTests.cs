@@ -19,21 +19,21 @@ public sealed class RawMemberTests
             cluster.HasFaults = true;
             foreach (uint id in new uint[] { 4, 5 })
             {
-                cluster.Order((node, now) => node.AddLearner(id, now));
-                cluster.Order((node, now) => node.Promote(id, now));
+                cluster.SubmitAdminRequest((node, now) => node.AddLearner(id, now));
+                cluster.SubmitAdminRequest((node, now) => node.Promote(id, now));
             }
 
             (uint wiped, uint removed, uint leader) = (Nth(0), Nth(1), Nth(2));
             cluster.Wipe(wiped);
-            cluster.Order((node, now) => node.Replace(wiped, now));
-            cluster.Order((node, now) => node.TransferLeadership(removed, now));
-            cluster.Order((node, now) => node.Remove(removed, now));
+            cluster.SubmitAdminRequest((node, now) => node.Replace(wiped, now));
+            cluster.SubmitAdminRequest((node, now) => node.TransferLeadership(removed, now));
+            cluster.SubmitAdminRequest((node, now) => node.Remove(removed, now));
             cluster.Wipe(removed);
-            cluster.Order((node, now) => node.AddLearner(removed, now));
+            cluster.SubmitAdminRequest((node, now) => node.AddLearner(removed, now));
 
             cluster.HasFaults = false;
             cluster.Run(TimeSpan.FromSeconds(5));
-            cluster.Order((node, now) => node.TransferLeadership(leader, now));
+            cluster.SubmitAdminRequest((node, now) => node.TransferLeadership(leader, now));
             cluster.Run(TimeSpan.FromSeconds(1));
             foreach (uint id in ChangingCluster.All)
             {

@@ -19,7 +19,7 @@ public sealed partial class EmbeddedEngine
     /// </summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
-        Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
+        Parts.MachineAdmin.GetStateMachinesAsync(cancellationToken);
 
     /// <summary>
     /// Gets the details of a state machine on this node: the first bytes of its state, and its timers, external calls, events and handlers. This also works if
@@ -67,7 +67,7 @@ public sealed partial class EmbeddedEngine
     /// <returns>The cluster's version of the state machine.</returns>
     /// <exception cref="InvalidRequestException">A member runs older code, and the message names that member. Nothing was changed.</exception>
     public Task<int> RaiseVersionAsync(string name, CancellationToken cancellationToken = default) =>
-        Parts.MachineOrders.RaiseVersionAsync(by: null, name, cancellationToken);
+        Parts.MachineAdmin.RaiseVersionAsync(by: null, name, cancellationToken);
 
     /// <summary>
     /// Makes every node skip the command on which a state machine has halted (stopped applying commands after a fault), and continue with the following
@@ -80,7 +80,7 @@ public sealed partial class EmbeddedEngine
     /// The state machine has not halted on that entry, or a majority has applied the entry. Nothing was changed.
     /// </exception>
     public Task SkipCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
-        Parts.MachineOrders.SkipCommandAsync(by: null, name, index, cancellationToken);
+        Parts.MachineAdmin.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
     /// Resumes a state machine that has halted (stopped applying commands after a fault), by making all members use one member's copy of its state. The other
@@ -91,7 +91,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="InvalidRequestException">The state machine has not halted, or that member does not run it. Nothing was changed.</exception>
     public Task AdoptStateAsync(string name, uint nodeId, CancellationToken cancellationToken = default) =>
-        Parts.MachineOrders.AdoptStateAsync(by: null, name, nodeId, cancellationToken);
+        Parts.MachineAdmin.AdoptStateAsync(by: null, name, nodeId, cancellationToken);
 
     /// <summary>
     /// Makes an event handler skip the event on which it is stuck, and continue with the next one. A running invocation for that event is canceled. You can
@@ -105,7 +105,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">The handler does not exist, or this is not its next event. Nothing was changed.</exception>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<bool> SkipEventAsync(string name, string handler, EventPosition position, CancellationToken cancellationToken = default) =>
-        Parts.HandlerOrders.SkipEventAsync(by: null, name, handler, position, cancellationToken);
+        Parts.HandlerAdmin.SkipEventAsync(by: null, name, handler, position, cancellationToken);
 
     /// <summary>
     /// Removes the cluster's record of an event handler and its progress, and discards all events that are pending for it. If the application on the leader
@@ -118,7 +118,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">The state machine does not exist, or the name matches several handlers. Nothing was changed.</exception>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<bool> RemoveEventHandlerAsync(string name, string handler, CancellationToken cancellationToken = default) =>
-        Parts.HandlerOrders.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
+        Parts.HandlerAdmin.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
 
     /// <summary>
     /// Ends a pending external call (a service's request to another system) with the outcome <see cref="CallOutcome.Unknown"/>, and cancels its current
@@ -133,7 +133,7 @@ public sealed partial class EmbeddedEngine
     /// </exception>
     /// <exception cref="StateMachineHaltedException">The service has halted. Nothing was changed.</exception>
     public Task<bool> GiveUpCallAsync(string name, string key, CancellationToken cancellationToken = default) =>
-        Parts.KeptOrders.GiveUpCallAsync(by: null, name, key, cancellationToken);
+        Parts.CallAndTimerAdmin.GiveUpCallAsync(by: null, name, key, cancellationToken);
 
     /// <summary>
     /// Retries a timer's command, or the result of an external call (a request to another system), on which the state machine threw an exception. The retry
@@ -146,7 +146,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">The state machine does not exist, or its code can no longer deserialize one of the commands.</exception>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<RetryFailedResult> RetryFailedAsync(string name, long? index = null, CancellationToken cancellationToken = default) =>
-        Parts.KeptOrders.RetryFailedAsync(by: null, name, index, cancellationToken);
+        Parts.CallAndTimerAdmin.RetryFailedAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
     /// Discards a timer's command, or the result of an external call (a request to another system), that was kept because the state machine threw an exception
@@ -159,5 +159,5 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">The state machine does not exist. Nothing was changed.</exception>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<int> DropFailedAsync(string name, long? index, CancellationToken cancellationToken = default) =>
-        Parts.KeptOrders.DropFailedAsync(by: null, name, index, cancellationToken);
+        Parts.CallAndTimerAdmin.DropFailedAsync(by: null, name, index, cancellationToken);
 }

@@ -22,7 +22,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default) =>
-        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.JoinOrder(node, address), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.CreateJoinRequest(node, address), cancellationToken);
 
     /// <summary>
     /// Promotes a learner to a voter. The learner must have caught up with the leader. You can call this method on any node, and it is safe to retry.
@@ -49,7 +49,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
-        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.ChangeOrder(promote, remove), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.CreateChangeRequest(promote, remove), cancellationToken);
 
     /// <summary>
     /// Makes the leader stop its leader services (hosted services that run only on the leader) and transfer leadership, and waits for the transfer to complete.
@@ -65,7 +65,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NotReadyException">This node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
-        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.TransferOrder(target), cancellationToken);
+        Parts.Members.ExecuteAsync(by: null, MembershipAdmin.CreateTransferRequest(target), cancellationToken);
 
     /// <summary>
     /// Replaces a voter whose data directory was permanently wiped or swapped, and waits until it votes again. The old member is removed, and the node that now

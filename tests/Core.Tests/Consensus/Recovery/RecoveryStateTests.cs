@@ -22,7 +22,7 @@ public sealed class RecoveryStateTests
     public void A_node_counts_after_an_accepted_loss_and_stops_counting_after_another_loss()
     {
         _recovery.Begin(RecoveryReason.UnsyncedLost, id: 5, term: 1);
-        _recovery.AcceptLoss(isOrdered: false);
+        _recovery.AcceptLoss(isByOperator: false);
         Assert.True(_recovery.Counts);
         _recovery.Begin(RecoveryReason.Superseded, id: 6, term: 1);
         Assert.False(_recovery.Counts);
@@ -33,10 +33,10 @@ public sealed class RecoveryStateTests
     {
         _recovery.Begin(RecoveryReason.UnsyncedLost, id: 5, term: 3);
         Assert.Null(_recovery.GivenUpTerm);
-        _recovery.AcceptLoss(isOrdered: false);
+        _recovery.AcceptLoss(isByOperator: false);
         Assert.Equal(0, _recovery.GivenUpTerm);
-        _recovery.AcceptLoss(isOrdered: true);
-        _recovery.AcceptLoss(isOrdered: false);
+        _recovery.AcceptLoss(isByOperator: true);
+        _recovery.AcceptLoss(isByOperator: false);
         Assert.Equal(3, _recovery.GivenUpTerm);
         _recovery.End();
         Assert.Null(_recovery.GivenUpTerm);
@@ -79,7 +79,7 @@ public sealed class RecoveryStateTests
     {
         _recovery.Begin(RecoveryReason.Superseded, id: 5, term: 1);
         Assert.Throws<InvariantViolationException>(_recovery.End);
-        Assert.Throws<InvariantViolationException>(() => _recovery.AcceptLoss(isOrdered: true));
+        Assert.Throws<InvariantViolationException>(() => _recovery.AcceptLoss(isByOperator: true));
     }
 
     [Fact]

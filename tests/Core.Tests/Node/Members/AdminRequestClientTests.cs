@@ -16,7 +16,7 @@ public sealed class AdminRequestClientTests
     public void A_request_that_removes_the_leader_is_finished_by_the_next_leader()
     {
         var cluster = new AddressedCluster(3);
-        OrderResult result = cluster.Order(at: 3, MemberOrder.Change([], [N1]));
+        OrderResult result = cluster.SubmitAdminRequest(at: 3, MemberOrder.Change([], [N1]));
         Assert.Equal((OrderStatus.Done, true), (result.Answer.Status, result.MayHaveActed));
         Assert.NotEqual(N1, result.Answer.Node);
         Assert.Equal("n2 n3", cluster[3].Raft.Membership.ToString());
@@ -28,7 +28,7 @@ public sealed class AdminRequestClientTests
     {
         var cluster = new AddressedCluster(3);
         long term = cluster[1].Raft.Term;
-        Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.StepDown(NodeId.None)).Answer.Status);
+        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.StepDown(NodeId.None)).Answer.Status);
         Assert.Equal((false, term + 1), (cluster[1].Raft.IsLeader, cluster[1].Raft.Term));
     }
 
@@ -39,10 +39,10 @@ public sealed class AdminRequestClientTests
         cluster.StartLearner(4, MemberAttributes.ReadOnly);
         cluster.StartLearner(5);
         cluster.Run(seconds: 5);
-        OrderResult rejected = cluster.Order(at: 2, MemberOrder.Change([new(5), new(4)], []));
+        OrderResult rejected = cluster.SubmitAdminRequest(at: 2, MemberOrder.Change([new(5), new(4)], []));
         Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), rejected);
         Assert.Equal("n1 n2 n3 (n4) (n5)", cluster[1].Raft.Membership.ToString());
-        Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.Change([new(5)], [new(3)])).Answer.Status);
+        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.Change([new(5)], [new(3)])).Answer.Status);
         Assert.Equal("n1 n2 (n4) n5", cluster[1].Raft.Membership.ToString());
     }
 
@@ -52,10 +52,10 @@ public sealed class AdminRequestClientTests
         Node node = new LoneNode().Start(voters: 3);
         node.Pump(TimeSpan.Zero);
         TimeSpan deadline = TimeSpan.FromMilliseconds(500);
-        PendingOrder order = node.SubmitOrder(MemberOrder.Transfer(N1), deadline);
+        PendingOrder request = node.SubmitOrder(MemberOrder.Transfer(N1), deadline);
         Assert.Equal(TimeSpan.Zero, node.NextDeadline);
         TimeSpan now = TimeSpan.Zero;
-        for (int passes = 0; passes < 100 && order.Result is null; passes++)
+        for (int passes = 0; passes < 100 && request.Result is null; passes++)
         {
             Assert.True(node.NextDeadline <= now + AddressedCluster.Options.HeartbeatInterval);
             if (node.NextDeadline > now) now = node.NextDeadline;
@@ -63,7 +63,7 @@ public sealed class AdminRequestClientTests
             node.Pump(now);
         }
 
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.NoLeader), MayHaveActed: false), order.Result);
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.NoLeader), MayHaveActed: false), request.Result);
         Assert.InRange(now, deadline, deadline + AddressedCluster.Options.ElectionTimeoutMin);
     }
 

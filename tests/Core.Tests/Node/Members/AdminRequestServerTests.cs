@@ -51,13 +51,13 @@ public sealed class AdminRequestServerTests
     public void A_voter_is_not_removed_until_a_quorum_of_the_remaining_voters_has_responded_since_the_request(uint removed)
     {
         var desk = new Desk(3);
-        MemberOrder order = MemberOrder.Change([], [new NodeId(removed)]);
+        MemberOrder request = MemberOrder.Change([], [new NodeId(removed)]);
         desk.Cluster.Cut(3);
-        Assert.Equal(OrderStatus.NoQuorum, desk.AskAroundOneRound(order));
+        Assert.Equal(OrderStatus.NoQuorum, desk.AskAroundOneRound(request));
         Assert.Equal(("n1 n2 n3", NodeId.None), (desk.Raft.Membership.ToString(), desk.Raft.TransferTarget));
         desk.Cluster.Heal();
         desk.Turn();
-        Assert.Equal(OrderStatus.Begun, desk.Ask(order));
+        Assert.Equal(OrderStatus.Begun, desk.Ask(request));
     }
 
     [Fact]
@@ -175,20 +175,20 @@ public sealed class AdminRequestServerTests
 
         public List<NodeEvent> Events { get; } = [];
 
-        public OrderStatus Ask(MemberOrder order)
+        public OrderStatus Ask(MemberOrder request)
         {
-            OrderResponse response = _server.Serve(new OrderRequest(1, Token, order), Cluster.Now);
+            OrderResponse response = _server.Serve(new OrderRequest(1, Token, request), Cluster.Now);
             Token = response.Token;
             Events.AddRange(Raft.Effects.Events);
             Cluster[1].Pump();
             return response.Answer.Status;
         }
 
-        public OrderStatus AskAroundOneRound(MemberOrder order)
+        public OrderStatus AskAroundOneRound(MemberOrder request)
         {
-            Assert.Equal(OrderStatus.Confirming, Ask(order));
+            Assert.Equal(OrderStatus.Confirming, Ask(request));
             Turn();
-            return Ask(order);
+            return Ask(request);
         }
 
         public void Turn()

@@ -34,10 +34,10 @@ public sealed class CallerTests
             _ => [],
         });
 
-        PendingOrder order = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), admin);
+        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), admin);
         _cluster.Run(seconds: 3);
 
-        Assert.Equal(expected, order.Result?.Answer.Status);
+        Assert.Equal(expected, request.Result?.Answer.Status);
         Assert.Equal(expected != OrderStatus.Done, _cluster[1].Raft.Membership.IsMember(new NodeId(3)));
     }
 
@@ -52,11 +52,11 @@ public sealed class CallerTests
         _cluster.Run(seconds: 5);
         Assert.True(_cluster[2].Node.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true)?.PermissionsOf(admin)?.IsRoot);
 
-        PendingOrder order = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
+        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
         _cluster[2].IsCutOff = false;
         _cluster.Run(seconds: 8);
 
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), order.Result);
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
         Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
     }
 
@@ -66,11 +66,11 @@ public sealed class CallerTests
         _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
         AddAdministrator();
 
-        PendingOrder order = _cluster[2].Node.SubmitOrder(
+        PendingOrder request = _cluster[2].Node.SubmitOrder(
             MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"), hasCaughtUp: true);
         _cluster.Run(seconds: 3);
 
-        Assert.Equal(OrderStatus.Done, order.Result?.Answer.Status);
+        Assert.Equal(OrderStatus.Done, request.Result?.Answer.Status);
     }
 
     [Fact]

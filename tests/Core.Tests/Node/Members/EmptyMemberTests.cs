@@ -122,7 +122,7 @@ public sealed class EmptyMemberTests
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         AddressedCluster.Host empty = BeginReplacement(cluster);
-        Assert.Equal(OrderStatus.Done, cluster.Order(1, MemberOrder.Transfer(new NodeId(2))).Answer.Status);
+        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(1, MemberOrder.Transfer(new NodeId(2))).Answer.Status);
         cluster.Run(AddressedCluster.Options.StaleLearnerTimeout.TotalSeconds * 3);
         empty.IsCutOff = false;
         cluster.Run(seconds: 2);

@@ -73,7 +73,7 @@ public sealed class JoinTests
         Assert.Equal(OrderStatus.WasRemoved, Assert.Single(removed.Events.OfType<JoinFailed>()).Answer.Status);
         Assert.Equal(DirectoryStanding.Removed, removed.Raft.Standing);
 
-        Assert.Equal(OrderStatus.Done, cluster.Order(at: 2, MemberOrder.Join(N4, "n4:1")).Answer.Status);
+        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.Join(N4, "n4:1")).Answer.Status);
         cluster.Run(seconds: 1);
         Assert.Equal(DirectoryStanding.Member, removed.Raft.Standing);
     }
@@ -97,7 +97,7 @@ public sealed class JoinTests
     public void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, OrderStatus expected)
     {
         var cluster = new AddressedCluster(3);
-        Assert.Equal(expected, cluster.Order(at: 1, MemberOrder.Join(N4, address)).Answer.Status);
+        Assert.Equal(expected, cluster.SubmitAdminRequest(at: 1, MemberOrder.Join(N4, address)).Answer.Status);
         Assert.False(cluster[1].Raft.Membership.IsMember(N4));
     }
 
@@ -109,7 +109,7 @@ public sealed class JoinTests
     {
         var node = new NodeId(moved);
         var cluster = new AddressedCluster(voters, new Member(node, MembershipRole.Voter, Address: "new:1"));
-        Assert.Equal(OrderStatus.Done, cluster.Order(at: 1, MemberOrder.Join(node, "new:1")).Answer.Status);
+        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 1, MemberOrder.Join(node, "new:1")).Answer.Status);
         Member member = Assert.NotNull(cluster[1].Raft.Membership.Find(node));
         Assert.Equal((MembershipRole.Voter, "new:1"), (member.Role, member.Address));
     }

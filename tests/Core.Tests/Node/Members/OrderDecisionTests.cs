@@ -13,7 +13,7 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 namespace DEngine.Core.Tests.Orders;
 
 /// <summary>Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12).</summary>
-public sealed class OrderDecisionTests
+public sealed class AdminRequestDecisionTests
 {
     [Fact]
     public void A_node_that_does_not_lead_names_its_leader_while_it_is_in_contact_with_it()
@@ -198,17 +198,17 @@ public sealed class OrderDecisionTests
     /// <summary>Sends one admin request to n1 repeatedly, each time with the token of the previous response.</summary>
     private sealed class Desk
     {
-        private readonly MemberOrder _order;
+        private readonly MemberOrder _request;
         private ulong _token;
 
-        public Desk(string members, MemberOrder order)
-            : this(new ScriptedRaft(members).Lead(), order)
+        public Desk(string members, MemberOrder request)
+            : this(new ScriptedRaft(members).Lead(), request)
         {
         }
 
-        public Desk(ScriptedRaft leader, MemberOrder order)
+        public Desk(ScriptedRaft leader, MemberOrder request)
         {
-            (Leader, _order) = (leader, order);
+            (Leader, _request) = (leader, request);
             var addresses = new AddressBook(leader.Raft, leader, guestTime: Ms(20_000));
             addresses.Refresh(leader.Now);
             Server = new AdminRequestServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
@@ -220,7 +220,7 @@ public sealed class OrderDecisionTests
 
         public OrderAnswer Ask()
         {
-            OrderResponse response = Server.Serve(new OrderRequest(1, _token, _order), Leader.Now);
+            OrderResponse response = Server.Serve(new OrderRequest(1, _token, _request), Leader.Now);
             Leader.Pump();
             _token = response.Token;
             Assert.Equal(response.Answer.IsFinal || response.Answer.Status == OrderStatus.NoLeader, _token == 0);
@@ -238,7 +238,7 @@ public sealed class OrderDecisionTests
         public void RespondToProbe(DirectoryStamp stamp, JoinProbe reply)
         {
             (NodeId to, JoinProbe probe) = Assert.Single(Leader.Take<JoinProbe>());
-            Assert.Equal(_order.Node, to);
+            Assert.Equal(_request.Node, to);
             Leader.Admits(to.Value, stamp, MessageKind.JoinProbe);
             Server.OnProbe(to, reply with { Id = probe.Id });
         }

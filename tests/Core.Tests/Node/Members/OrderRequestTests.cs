@@ -10,16 +10,16 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 namespace DEngine.Core.Tests.Orders;
 
 /// <summary>Covers when and where the messages of an admin request are sent, and how the admin request ends (Z12).</summary>
-public sealed class OrderRequestTests
+public sealed class AdminRequestMessageTests
 {
-    private static readonly MemberOrder Order = MemberOrder.Transfer(N3);
+    private static readonly MemberOrder AdminRequest = MemberOrder.Transfer(N3);
 
     [Fact]
     public void A_request_without_a_token_is_retried_each_heartbeat_and_given_up_after_an_election_timeout()
     {
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
-        (NodeId, OrderRequest)[] first = [(N2, new OrderRequest(50, 0, Order))];
+        (NodeId, OrderRequest)[] first = [(N2, new OrderRequest(50, 0, AdminRequest))];
         Assert.Equal(first, carrier.Tick(0));
         Assert.Empty(carrier.Tick(99));
         Assert.Equal(first, carrier.Tick(1));
@@ -27,23 +27,23 @@ public sealed class OrderRequestTests
         Assert.Equal(first, carrier.Tick(850));
         Assert.Equal(Ms(50), carrier.Wait);
         carrier.Own.Follow(term: 2);
-        Assert.Equal([(N2, new OrderRequest(51, 0, Order))], carrier.Tick(50));
+        Assert.Equal([(N2, new OrderRequest(51, 0, AdminRequest))], carrier.Tick(50));
     }
 
     [Fact]
     public void A_request_with_a_token_is_sent_once_and_may_have_acted_if_no_response_arrives()
     {
         var carrier = Carrier.Following();
-        PendingOrder order = carrier.Add(deadlineMs: 2050);
+        PendingOrder request = carrier.Add(deadlineMs: 2050);
         carrier.Tick(0);
         carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
         Assert.Equal(Ms(50), carrier.Wait);
-        Assert.Equal([(N2, new OrderRequest(51, 9, Order))], carrier.Tick(50));
+        Assert.Equal([(N2, new OrderRequest(51, 9, AdminRequest))], carrier.Tick(50));
         Assert.Empty(carrier.Tick(999));
         carrier.Own.Receive(3, new Heartbeat(3, 0, 0));
-        Assert.Equal([(N3, new OrderRequest(52, 0, Order))], carrier.Tick(1));
+        Assert.Equal([(N3, new OrderRequest(52, 0, AdminRequest))], carrier.Tick(1));
         Assert.Empty(carrier.Tick(1000));
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Confirming), MayHaveActed: true), order.Result);
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Confirming), MayHaveActed: true), request.Result);
         Assert.Null(carrier.Wait);
     }
 
@@ -56,13 +56,13 @@ public sealed class OrderRequestTests
     public void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, OrderStatus status, bool mayHaveActed)
     {
         var carrier = Carrier.Following();
-        PendingOrder order = carrier.Add(deadlineMs: 100);
+        PendingOrder request = carrier.Add(deadlineMs: 100);
         carrier.Tick(0);
         carrier.Respond(N2, 50, OrderStatus.Confirming, token);
         carrier.Tick(50);
         carrier.Respond(N2, 51, status, token: 10);
         carrier.Tick(50);
-        Assert.Equal(new OrderResult(new OrderAnswer(status), mayHaveActed), order.Result);
+        Assert.Equal(new OrderResult(new OrderAnswer(status), mayHaveActed), request.Result);
     }
 
     [Theory]
@@ -72,10 +72,10 @@ public sealed class OrderRequestTests
     public void Only_the_addressed_nodes_response_to_the_current_request_counts(uint from, ulong id, bool counts)
     {
         var carrier = Carrier.Following();
-        PendingOrder order = carrier.Add(deadlineMs: 9000);
+        PendingOrder request = carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
         carrier.Respond(new NodeId(from), id, OrderStatus.Done);
-        Assert.Equal(counts, order.Result is not null);
+        Assert.Equal(counts, request.Result is not null);
     }
 
     [Fact]
@@ -169,12 +169,12 @@ public sealed class OrderRequestTests
     public void A_response_after_the_deadline_does_not_keep_the_admin_request_pending()
     {
         var carrier = Carrier.Following();
-        PendingOrder order = carrier.Add(deadlineMs: 500);
+        PendingOrder request = carrier.Add(deadlineMs: 500);
         carrier.Tick(0);
         carrier.Own.Pass(Ms(600));
         carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
         carrier.Tick(0);
-        Assert.NotNull(order.Result);
+        Assert.NotNull(request.Result);
     }
 
     private sealed class Carrier
@@ -196,7 +196,7 @@ public sealed class OrderRequestTests
 
         public static Carrier Following() => new(new ScriptedRaft("1 2 3").Follow(term: 2));
 
-        public PendingOrder Add(int deadlineMs) => Client.Add(new PendingOrder(Order, Own.Now + Ms(deadlineMs)));
+        public PendingOrder Add(int deadlineMs) => Client.Add(new PendingOrder(AdminRequest, Own.Now + Ms(deadlineMs)));
 
         public List<(NodeId To, OrderRequest Message)> Tick(int afterMs)
         {

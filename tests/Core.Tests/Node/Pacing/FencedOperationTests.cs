@@ -59,13 +59,13 @@ public sealed class FencedOperationTests
     {
         (Host leader, Host asked, object service) = (_cluster.Leader, _cluster.Follower, new object());
         _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
-        MemberOrder order = verb switch
+        MemberOrder request = verb switch
         {
             "transfer" => MemberOrder.Transfer(asked.Node.Id),
             "step down" => MemberOrder.StepDown(NodeId.None),
             _ => MemberOrder.Change([], [leader.Node.Id]),
         };
-        PendingOrder pending = asked.Node.SubmitOrder(order, _cluster.Now + RequestTimeout);
+        PendingOrder pending = asked.Node.SubmitOrder(request, _cluster.Now + RequestTimeout);
         _cluster.Run(seconds: 3);
         Assert.True(leader.Node.Raft.IsLeader);
         Assert.Null(leader.Node.LeaderServices.Renew(service, _cluster.Now));

@@ -126,7 +126,7 @@ internal sealed class LossProperty
             case < 7: WaitLong(); break;
             case < 10: _peers[peer] = _dice.Chance(0.4) ? null : DrawPeer(); break;
             case < 12: Respond(peer, _dice.Between(Math.Max(1, _poll.Asked - 3), _poll.Asked + 1)); break;
-            case < 14: Order(); break;
+            case < 14: RequestAcceptLoss(); break;
             case < 16: AskForVote(); break;
             case 16: HearLeader(); break;
             case 17: HearWitness(); break;
@@ -148,7 +148,7 @@ internal sealed class LossProperty
     private void WaitLong()
     {
         for (int timeouts = _dice.OneOf(5, 9, 10); timeouts > 0; timeouts--) TimeOut();
-        if (_dice.Chance(0.3)) Order();
+        if (_dice.Chance(0.3)) RequestAcceptLoss();
         else Poll();
     }
 
@@ -227,7 +227,7 @@ internal sealed class LossProperty
         }
     }
 
-    private void Order()
+    private void RequestAcceptLoss()
     {
         if (_isAbandoned) return;
         double share = _dice.OneOf(0, 0.5, 1);
@@ -252,7 +252,7 @@ internal sealed class LossProperty
             bool isOwn = longest == default || (_mayCampaign && _last >= longest);
             bool isRight = isOwn ? (response.Longest, response.Last) == (Self, _last) : kept.Any(IsNamed) && response.Last == longest;
             Holds(isRight, "the answer to an order names the log that is to lead");
-            _poll.OnOrder();
+            _poll.OnAdminRequest();
             Tell((_acceptance = RecoveryStage.LossOrdered).Value);
         }
 

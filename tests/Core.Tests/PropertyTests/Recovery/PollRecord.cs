@@ -50,7 +50,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     }
 
     /// <summary>Applies an accept-loss request, which gives up the logs of silent nodes and the entries lost to corruption.</summary>
-    public void OnOrder()
+    public void OnAdminRequest()
     {
         foreach (List<PollResponse> responses in _responses)
         {

@@ -113,7 +113,7 @@ internal sealed class ReturnProperty
             case < 14 when !_isAbandoned: SetTarget(); break;
             case < 17 when !_isAbandoned: Persist(); break;
             case < 20: Contradict(); break;
-            case 20 when !_isAbandoned: Order(); break;
+            case 20 when !_isAbandoned: RequestAcceptLoss(); break;
             case 21 when _reign.Term < LogTree.Terms: BeginTerm(); break;
             case 22 when _dice.Chance(0.2): Supersede(); break;
             default: _node.Pass(() => Raft.FinishPass(_node.Now)); break;
@@ -232,7 +232,7 @@ internal sealed class ReturnProperty
         EndIfDue();
     }
 
-    private void Order()
+    private void RequestAcceptLoss()
     {
         _node.Pass(() => Raft.AcceptLoss(_node.Now, Three.Voters));
         if (_reason is RecoveryReason.None or RecoveryReason.Superseded) return;

@@ -178,10 +178,10 @@ internal static class SampleGenerators
         [MessageKind.OrderRequest] =
             from id in Id
             from token in Id
-            from order in Gen.Elements(
+            from adminRequest in Gen.Elements(
                 MemberOrder.Join(new NodeId(4), null), MemberOrder.JoinSelf(new NodeId(4), "four:9081"), MemberOrder.StepDown(NodeId.None),
                 MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))
-            select Sample.Of(new OrderRequest(id, token, order)),
+            select Sample.Of(new OrderRequest(id, token, adminRequest)),
         [MessageKind.OrderResponse] =
             from id in Id
             from status in Gen.Elements(Enum.GetValues<OrderStatus>())

@@ -163,10 +163,10 @@ public sealed class MissingPageTests
         UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.Patience.TotalSeconds}"]);
 
     /// <summary>Retries an admin request that the node rejects until every member has responded to that node.</summary>
-    private static async Task<Session> UntilHeardAsync(string[] order)
+    private static async Task<Session> UntilHeardAsync(string[] arguments)
     {
         Session? response = null;
-        await RealCluster.UntilAsync(async () => !(response = await Session.Run(order)).Error.Contains("has not responded since", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(async () => !(response = await Session.Run(arguments)).Error.Contains("has not responded since", StringComparison.Ordinal));
         return response!;
     }
 }

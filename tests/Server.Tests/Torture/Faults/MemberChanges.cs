@@ -14,7 +14,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
 
         // If the response is lost, the leader's rejection of the retry shows success.
         // The node's own role does not, because a learner is a ready follower too.
-        await OrderAsync(["replace", $"{node.Id}"], rejectionIfDone: "nothing to replace");
+        await RunAdminCommandAsync(["replace", $"{node.Id}"], rejectionIfDone: "nothing to replace");
     }
 
     /// <summary>The spare machine joins, and votes in place of another one, which is then the spare.</summary>
@@ -22,8 +22,8 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     {
         TortureNode spare = cluster.Nodes.Except(cluster.Voters).Single();
         await StartEmptyAsync(spare);
-        await OrderAsync(["join", $"{spare.Id}", "--address", spare.Proxy.Address]);
-        await OrderAsync(["promote", $"{spare.Id}", "--remove", $"{leaving.Id}"]);
+        await RunAdminCommandAsync(["join", $"{spare.Id}", "--address", spare.Proxy.Address]);
+        await RunAdminCommandAsync(["promote", $"{spare.Id}", "--remove", $"{leaving.Id}"]);
         cluster.Voters = cluster.Voters.Replace(leaving, spare);
         await leaving.ProcessTurn.WaitAsync(abort);
         await leaving.StopAsync();
@@ -60,12 +60,12 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         node.DiskTurn.Release();
     }
 
-    private async Task OrderAsync(string[] order, string? rejectionIfDone = null)
+    private async Task RunAdminCommandAsync(string[] arguments, string? rejectionIfDone = null)
     {
         Session? last = null;
         await Patiently.UntilAsync(
-            $"dengine {string.Join(' ', order)} is done",
-            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
+            $"dengine {string.Join(' ', arguments)} is done",
+            async () => (last = await cluster.RunAdminCommandAsync(arguments)).ExitCode == 0 || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
             abort,
             () => last?.Error);
     }

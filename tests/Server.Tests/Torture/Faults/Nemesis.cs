@@ -63,7 +63,7 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
             {
                 "replaced disk" => _members.ReplaceAsync(victims[0]),
                 "moved voter" => _members.MoveAsync(victims[0]),
-                _ => cluster.OrderAsync("transfer", $"{victims[0].Id}"),
+                _ => cluster.RunAdminCommandAsync("transfer", $"{victims[0].Id}"),
             }),
         });
 

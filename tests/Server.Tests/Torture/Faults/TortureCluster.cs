@@ -59,7 +59,7 @@ internal sealed class TortureCluster : IDisposable
     public string ConfigureRestored() => Restored.Configure([Restored], $"cluster_id = 'restored'\n{_settings}");
 
     /// <summary>Runs a command of <c>dengine</c> against the nodes that are up.</summary>
-    public Task<Session> OrderAsync(params string[] arguments) =>
+    public Task<Session> RunAdminCommandAsync(params string[] arguments) =>
         Session.Run([.. arguments, "--endpoints", string.Join(',', Voters.OrderBy(node => !node.IsUp).Select(node => node.Address)), "--timeout", "10"]);
 
     /// <summary>Returns a node that reports within 500 ms that it is the leader, or null if none does.</summary>

@@ -182,10 +182,10 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         if (found.Recovery != RecoveryReason.None || found.Damage.Length > 0) DamagedStarts++;
         Assert.False(found.HardState.IsOlderThan(_promised), "no vote is forgotten (E1)");
         Assert.True(_wasDamaged || found.Recovery != RecoveryReason.Damaged, found.Damage);
-        foreach (IReadOnlyList<Entry> piece in found.Pieces ?? []) JudgeOrder([.. piece.Select(entry => entry.Position)]);
+        foreach (IReadOnlyList<Entry> piece in found.Pieces ?? []) CheckOrder([.. piece.Select(entry => entry.Position)]);
         List<LogPosition> positions = [];
         for (long index = read.Log.FirstIndex; index <= read.Log.LastIndex; index++) positions.Add(read.Log[index].Position);
-        JudgeOrder(positions);
+        CheckOrder(positions);
         _snapshot = read.Snapshot.Last;
         if (found.Recovery == RecoveryReason.None) JudgeWhole(positions, read.Log.LastIndex);
         TakeOver(found, read.Log.Base, positions);
@@ -198,7 +198,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     }
 
     /// <summary>Checks that each entry follows the entry that preceded it when it was appended.</summary>
-    private void JudgeOrder(List<LogPosition> entries)
+    private void CheckOrder(List<LogPosition> entries)
     {
         for (int i = 1; i < entries.Count; i++) Assert.Equal((entries[i], _precedes[entries[i]]), (entries[i], entries[i - 1]));
     }

@@ -33,7 +33,7 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
-        await OrderAsync(context, MembershipAdmin.TransferOrder(target)).ConfigureAwait(false);
+        await ExecuteAdminRequestAsync(context, MembershipAdmin.CreateTransferRequest(target)).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, node.Require().View.Leader, WriteLeader).ConfigureAwait(false);
     }
 
@@ -41,19 +41,19 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId | RequestFields.Address, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        await WriteChangedAsync(context, MembershipAdmin.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.CreateJoinRequest(body.NodeId, body.Address)).ConfigureAwait(false);
     }
 
     public async Task PromoteAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.Remove).ConfigureAwait(false);
-        await WriteChangedAsync(context, MembershipAdmin.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.CreateChangeRequest(body.NodeIds, body.Remove)).ConfigureAwait(false);
     }
 
     public async Task RemoveAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.None).ConfigureAwait(false);
-        await WriteChangedAsync(context, MembershipAdmin.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MembershipAdmin.CreateChangeRequest([], body.NodeIds)).ConfigureAwait(false);
     }
 
     /// <summary>Handles the admin request that replaces a voter whose data directory was wiped with the node that now runs under its ID.</summary>
@@ -62,8 +62,8 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
-        MembershipAdmin orders = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
-        await orders.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        MembershipAdmin admin = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
+        await admin.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -72,8 +72,8 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
-        MembershipAdmin orders = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        UpgradeOutcome outcome = await orders.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
+        MembershipAdmin admin = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
+        UpgradeOutcome outcome = await admin.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, outcome, static (json, outcome) =>
         {
             json.WriteString("feature_level"u8, outcome.Level.ToString());
@@ -88,8 +88,8 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        var order = new PendingLossAcceptance(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
-        LossAcceptance accepted = await node.Require().Losses.AcceptAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
+        var request = new PendingLossAcceptance(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
+        LossAcceptance accepted = await node.Require().Losses.AcceptAsync(Callers.AdministratorOf(context), request, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
@@ -154,11 +154,11 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         return body;
     }
 
-    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
+    private Task<bool> ExecuteAdminRequestAsync(HttpContext context, MemberOrder request) => node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), request, context.RequestAborted);
 
-    private async Task WriteChangedAsync(HttpContext context, MemberOrder order)
+    private async Task WriteChangedAsync(HttpContext context, MemberOrder request)
     {
-        bool changed = await OrderAsync(context, order).ConfigureAwait(false);
+        bool changed = await ExecuteAdminRequestAsync(context, request).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 

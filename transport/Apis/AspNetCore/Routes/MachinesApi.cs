@@ -9,7 +9,7 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
 
     public async Task ListAsync(HttpContext context)
     {
-        IReadOnlyList<StateMachineStatus> machines = await node.Require().MachineOrders.GetStateMachinesAsync(context.RequestAborted).ConfigureAwait(false);
+        IReadOnlyList<StateMachineStatus> machines = await node.Require().MachineAdmin.GetStateMachinesAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, machines, static (json, machines) =>
         {
             json.WriteStartArray("machines"u8);
@@ -26,7 +26,7 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     public async Task RaiseAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name).ConfigureAwait(false);
-        StateMachineStatus raised = await node.Require().MachineOrders
+        StateMachineStatus raised = await node.Require().MachineAdmin
             .RaiseAndMigrateAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, raised, WriteVersions).ConfigureAwait(false);
     }
@@ -34,14 +34,14 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     public async Task SkipAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.Index).ConfigureAwait(false);
-        await node.Require().MachineOrders.SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineAdmin.SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.Index, static (json, index) => json.WriteNumber("index"u8, index)).ConfigureAwait(false);
     }
 
     public async Task AdoptAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.NodeId).ConfigureAwait(false);
-        await node.Require().MachineOrders.AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineAdmin.AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -51,28 +51,28 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
         if (!EventPosition.TryParse(fields[2], out EventPosition position))
             throw new ApiException(ApiError.InvalidRequest(
                 "position must be an event position as printed by `dengine machine show`, such as 12-9f3a6c01d2e47b58, or only its number"));
-        bool isSkipped = await node.Require().HandlerOrders.SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
+        bool isSkipped = await node.Require().HandlerAdmin.SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isSkipped, static (json, isSkipped) => json.WriteBoolean("changed"u8, isSkipped)).ConfigureAwait(false);
     }
 
     public async Task RemoveHandlerAsync(HttpContext context)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "handler"]).ConfigureAwait(false);
-        bool isRemoved = await node.Require().HandlerOrders.RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        bool isRemoved = await node.Require().HandlerAdmin.RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isRemoved, static (json, isRemoved) => json.WriteBoolean("changed"u8, isRemoved)).ConfigureAwait(false);
     }
 
     public async Task GiveUpAsync(HttpContext context)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "key"]).ConfigureAwait(false);
-        bool isGivenUp = await node.Require().KeptOrders.GiveUpCallAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        bool isGivenUp = await node.Require().CallAndTimerAdmin.GiveUpCallAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isGivenUp, static (json, isGivenUp) => json.WriteBoolean("changed"u8, isGivenUp)).ConfigureAwait(false);
     }
 
     public async Task RetryAsync(HttpContext context)
     {
         (string name, long? index) = await ReadChoiceAsync(context).ConfigureAwait(false);
-        RetryFailedResult result = await node.Require().KeptOrders
+        RetryFailedResult result = await node.Require().CallAndTimerAdmin
             .RetryFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, result, static (json, result) =>
         {
@@ -84,7 +84,7 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     public async Task DropAsync(HttpContext context)
     {
         (string name, long? index) = await ReadChoiceAsync(context).ConfigureAwait(false);
-        int dropped = await node.Require().KeptOrders.DropFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
+        int dropped = await node.Require().CallAndTimerAdmin.DropFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, dropped, static (json, dropped) => json.WriteNumber("dropped"u8, dropped)).ConfigureAwait(false);
     }
 

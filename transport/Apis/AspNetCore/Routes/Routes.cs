@@ -49,28 +49,28 @@ internal static class Routes
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
         routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isJudgedAgain: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
-        routes.ForRoot("/transfer", Order(cluster.TransferAsync));
+        routes.ForRoot("/transfer", AdminRoute(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);
-        routes.ForRoot("/backup", Order(snapshots.BackUpAsync), isJudgedAgain: false);
-        routes.ForRecoveryAdmin("/accept-loss", Order(cluster.AcceptLossAsync));
-        routes.ForRoot("/replace", Order(cluster.ReplaceAsync));
-        routes.ForRoot("/upgrade", Order(cluster.UpgradeAsync));
-        routes.ForRoot("/join", Order(cluster.JoinAsync));
-        routes.ForRoot("/promote", Order(cluster.PromoteAsync));
-        routes.ForRoot("/remove", Order(cluster.RemoveAsync));
+        routes.ForRoot("/backup", AdminRoute(snapshots.BackUpAsync), isJudgedAgain: false);
+        routes.ForRecoveryAdmin("/accept-loss", AdminRoute(cluster.AcceptLossAsync));
+        routes.ForRoot("/replace", AdminRoute(cluster.ReplaceAsync));
+        routes.ForRoot("/upgrade", AdminRoute(cluster.UpgradeAsync));
+        routes.ForRoot("/join", AdminRoute(cluster.JoinAsync));
+        routes.ForRoot("/promote", AdminRoute(cluster.PromoteAsync));
+        routes.ForRoot("/remove", AdminRoute(cluster.RemoveAsync));
         routes.ForRoot("/machines", Get(machines.ListAsync));
         routes.ForUsers("/machines/show", Get(inspection.ShowAsync));
         routes.ForUsers("/machines/state", Get(inspection.StateAsync));
         routes.ForUsers("/machines/log", Get(inspection.LogAsync));
         routes.ForUsers("/machines/handlers", Get(inspection.HandlersAsync));
-        routes.ForRoot("/machines/skip-event", Order(machines.SkipEventAsync));
-        routes.ForRoot("/machines/remove-handler", Order(machines.RemoveHandlerAsync));
-        routes.ForRoot("/machines/give-up", Order(machines.GiveUpAsync));
-        routes.ForRoot("/machines/retry", Order(machines.RetryAsync));
-        routes.ForRoot("/machines/drop", Order(machines.DropAsync));
-        routes.ForRoot("/machines/raise", Order(machines.RaiseAsync));
-        routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
-        routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));
+        routes.ForRoot("/machines/skip-event", AdminRoute(machines.SkipEventAsync));
+        routes.ForRoot("/machines/remove-handler", AdminRoute(machines.RemoveHandlerAsync));
+        routes.ForRoot("/machines/give-up", AdminRoute(machines.GiveUpAsync));
+        routes.ForRoot("/machines/retry", AdminRoute(machines.RetryAsync));
+        routes.ForRoot("/machines/drop", AdminRoute(machines.DropAsync));
+        routes.ForRoot("/machines/raise", AdminRoute(machines.RaiseAsync));
+        routes.ForRoot("/machines/skip", AdminRoute(machines.SkipAsync));
+        routes.ForRoot("/machines/adopt", AdminRoute(machines.AdoptAsync));
         routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
         routes.ForAnyone("/lock", Later("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
@@ -137,7 +137,7 @@ internal static class Routes
     /// Creates the route of an admin request. A request that the engine rejects is well-formed but conflicts with the cluster's state, so it is reported as a
     /// conflict.
     /// </summary>
-    private static HttpRoute Order(Func<HttpContext, Task> handler) => Post(async context =>
+    private static HttpRoute AdminRoute(Func<HttpContext, Task> handler) => Post(async context =>
     {
         try
         {

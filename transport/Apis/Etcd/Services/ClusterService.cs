@@ -13,7 +13,7 @@ namespace DEngine.Etcd.Services;
 internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 {
     /// <summary>How long an admin request may wait. etcdctl gives up after 5 s, and would otherwise never show why the request was waiting.</summary>
-    private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AdminRequestTimeout = TimeSpan.FromSeconds(3);
 
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
     {
@@ -40,7 +40,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         if (!request.IsLearner)
         {
             _ = await call.Members.ExecuteAsync(
-                Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
+                Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), AdminRequestTimeout,
                 (_, reason) => Rejected($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
@@ -80,11 +80,11 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     }
 
     /// <summary>Submits an admin request. A rejection uses etcd's text if etcd has one for its cause.</summary>
-    public static Task<bool> SubmitAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
-        call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
+    public static Task<bool> SubmitAsync(EtcdCall call, MemberOrder adminRequest, ServerCallContext context) =>
+        call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), adminRequest, AdminRequestTimeout, (status, reason) => (adminRequest.Kind, status) switch
         {
             (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
-            (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !order.Promoted.IsEmpty =>
+            (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !adminRequest.Promoted.IsEmpty =>
                 EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member which is in sync with leader"),
             (_, OrderStatus.NotMember or OrderStatus.NotJoined) => NotFound(),
             (_, OrderStatus.AddressTaken) => UrlTaken(),

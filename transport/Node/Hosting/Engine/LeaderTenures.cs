@@ -5,7 +5,7 @@ using DEngine.Threads;
 namespace DEngine.Engine;
 
 /// <summary>Tells the node's leader services when they may run, and transfers leadership on their behalf. Thread-safe.</summary>
-internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MembershipAdmin orders, HostedLeaderServices services)
+internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MembershipAdmin admin, HostedLeaderServices services)
 {
     public NodeContext Context => context;
 
@@ -41,7 +41,7 @@ internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterV
     public async Task StepDownAsync(CancellationToken cancellationToken)
     {
         if (!view.IsLeader) return;
-        Task order = orders.ExecuteAsync(by: null, MemberOrder.StepDown(new(context.NodeId)), cancellationToken);
-        await order.WaitAsync(context.Services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task transfer = admin.ExecuteAsync(by: null, MemberOrder.StepDown(new(context.NodeId)), cancellationToken);
+        await transfer.WaitAsync(context.Services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -115,8 +115,8 @@ internal sealed class NodeBuilder
         var reader = new MachineReader(_context, calls);
         var released = new LegacyRejectionCauses(service, calls);
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
-        var machineOrders = new MachineAdmin(service, calls, _storage.Machines, migrations);
-        var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineOrders, released);
+        var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, migrations);
+        var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin, released);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, logins.UserOf).ListenTo(Metrics.Requests);
         logins.StartAudit(_fatal.Report);
@@ -136,12 +136,12 @@ internal sealed class NodeBuilder
             Losses = new DataLossAdmin(_context, calls, condition),
             Gateway = gateway,
             Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
-            MachineOrders = machineOrders,
+            MachineAdmin = machineAdmin,
             Inspector = new MachineInspector(calls, logins, handlers, _storage.Machines.Databases),
             Databases = _storage.Machines.Databases,
             Handlers = handlers,
-            HandlerOrders = new EventHandlerAdmin(_context, new ServiceAdmin(service, calls, handlers)),
-            KeptOrders = new CallAndTimerAdmin(new ServiceAdmin(service, calls, handlers)),
+            HandlerAdmin = new EventHandlerAdmin(_context, new ServiceAdmin(service, calls, handlers)),
+            CallAndTimerAdmin = new CallAndTimerAdmin(new ServiceAdmin(service, calls, handlers)),
             Tenures = tenures,
             Backups = new NodeBackups(_context, service, calls, _storage, _fatal) { Archive = archive },
             Stop = _stop,

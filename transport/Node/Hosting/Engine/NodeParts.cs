@@ -28,7 +28,7 @@ internal sealed class NodeParts
 
     public required MachineClients Machines { get; init; }
 
-    public required MachineAdmin MachineOrders { get; init; }
+    public required MachineAdmin MachineAdmin { get; init; }
 
     public required MachineInspector Inspector { get; init; }
 
@@ -36,9 +36,9 @@ internal sealed class NodeParts
 
     public required NodeHandlers Handlers { get; init; }
 
-    public required EventHandlerAdmin HandlerOrders { get; init; }
+    public required EventHandlerAdmin HandlerAdmin { get; init; }
 
-    public required CallAndTimerAdmin KeptOrders { get; init; }
+    public required CallAndTimerAdmin CallAndTimerAdmin { get; init; }
 
     public required LeaderTenures Tenures { get; init; }
 

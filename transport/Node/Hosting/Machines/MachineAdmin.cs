@@ -26,7 +26,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             cancellationToken);
 
     public Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Raise(name), migrations.NewDeadline(), cancellationToken);
+        ExecuteAdminRequestAsync(by, new MachineControl.Raise(name), migrations.NewDeadline(), cancellationToken);
 
     /// <summary>
     /// Raises the version for an operator, and returns the status that results. If a database's migration to that version has failed before, it is retried.
@@ -36,7 +36,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
         TimeSpan deadline = migrations.NewDeadline();
         await migrations.CatchUpAsync(deadline, cancellationToken).ConfigureAwait(false);
         StateMachineStatus? before = await FindAsync().ConfigureAwait(false);
-        int version = await OrderMachineAsync(by, new MachineControl.Raise(name), deadline, cancellationToken).ConfigureAwait(false);
+        int version = await ExecuteAdminRequestAsync(by, new MachineControl.Raise(name), deadline, cancellationToken).ConfigureAwait(false);
         if (before?.MigrationProblem is not null && before.Version == version)
         {
             var form = new ReplyForm<bool>(static _ => true) { Machine = name };
@@ -57,10 +57,10 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
     }
 
     public Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Skip(name, index), migrationDeadline: null, cancellationToken);
+        ExecuteAdminRequestAsync(by, new MachineControl.Skip(name, index), migrationDeadline: null, cancellationToken);
 
     public Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), migrationDeadline: null, cancellationToken);
+        ExecuteAdminRequestAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), migrationDeadline: null, cancellationToken);
 
     /// <summary>Returns the status of a replica. Call it only on the event loop.</summary>
     public static StateMachineStatus StatusOf(Replica replica, Node node)
@@ -97,10 +97,10 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
     /// Executes an admin request for a state machine, and returns the version from its reply. A request that may run a migration has a deadline from
     /// <see cref="MigrationWait"/>. Any other has the usual request timeout.
     /// </summary>
-    private async Task<int> OrderMachineAsync(
-        Administrator? by, MachineControl.OfMachine order, TimeSpan? migrationDeadline, CancellationToken cancellationToken)
+    private async Task<int> ExecuteAdminRequestAsync(
+        Administrator? by, MachineControl.OfMachine request, TimeSpan? migrationDeadline, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(order.Name, "name");
+        ArgumentNullException.ThrowIfNull(request.Name, "name");
         if (migrationDeadline is null) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         else await migrations.CatchUpAsync(migrationDeadline.Value, cancellationToken).ConfigureAwait(false);
         (bool isIsolating, FeatureLevel level, string[] names) = await loop.AskAsync(
@@ -110,18 +110,18 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             throw new InvalidRequestException(
                 "This operation requires feature level 0.2 (the cluster's data format version). "
                 + "Update every node, then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
-        if (!names.Contains(order.Name))
+        if (!names.Contains(request.Name))
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
 
         // The entry would keep its feature level permanently, so a hook that sets a timer could never run.
-        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
+        if (request is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(request.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
                 "This state machine's migration method OnVersionRaised requires feature level 0.4 (the cluster's data format version). "
                 + "Run `dengine upgrade` (UpgradeAsync) first.",
                 ErrorCodes.UpgradeRequired);
-        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
-        CommandBuffer command = CommandBuffer.Copy(order.ToBytes());
+        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = request.Name };
+        CommandBuffer command = CommandBuffer.Copy(request.ToBytes());
         ControlReply reply = ControlReply.Read(migrationDeadline is { } deadline
             ? await migrations.ExecuteAsync(RequestContext.Internal, command, form, deadline, cancellationToken).ConfigureAwait(false)
             : await service.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false));

@@ -24,7 +24,7 @@ namespace DEngine.StateMachines;
 /// </summary>
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
 internal sealed class ServiceGateway(
-    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin orders, LegacyRejectionCauses released)
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin, LegacyRejectionCauses released)
 {
     private const int ThrownLengthMax = 1000;
 
@@ -131,7 +131,7 @@ internal sealed class ServiceGateway(
         }
         catch (StateMachineHaltedException halted) when (read is not ServiceRead.Rejection)
         {
-            IReadOnlyList<StateMachineStatus> all = await orders.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
+            IReadOnlyList<StateMachineStatus> all = await admin.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
             IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
             bool isOfThisNode = members.Any(member => member.NodeId == node.NodeId && member.HaltedAt is not null)
                 && members.Any(static member => member is { HaltedAt: null, Version: not null });

@@ -10,17 +10,17 @@ namespace DEngine.Engine;
 /// </summary>
 internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCondition condition)
 {
-    public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance order, CancellationToken cancellationToken) =>
-        await TryAcceptAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
+    public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken) =>
+        await TryAcceptAsync(by, request, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
 
     /// <returns>The result, or null if there is no loss to accept on this node.</returns>
-    public async Task<LossAcceptance?> TryAcceptAsync(Administrator? by, PendingLossAcceptance order, CancellationToken cancellationToken)
+    public async Task<LossAcceptance?> TryAcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken)
     {
-        NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];
-        (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Order, cancellationToken).ConfigureAwait(false);
+        NodeId[] givenUp = [.. (request.GiveUp ?? []).Select(node => new NodeId(node))];
+        (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Submit, cancellationToken).ConfigureAwait(false);
         return response.Outcome switch
         {
-            LossOutcome.Accepted when !order.Allows(cost) && !order.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
+            LossOutcome.Accepted when !request.Allows(cost) && !request.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
             LossOutcome.Accepted => new LossAcceptance
             {
                 NodeId = context.NodeId,
@@ -29,17 +29,17 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
                 LongestIndex = response.Last.Index,
                 ReadableIndex = cost.ReadableIndex,
                 EmptiesStore = cost.EmptiesStore,
-                IsDryRun = order.IsDryRun,
+                IsDryRun = request.IsDryRun,
             },
             LossOutcome.NothingToAccept => null,
             LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyLossNotAccepted(response.Longest.Value, response.Last.Index)),
             _ => throw new InvariantViolationException($"unknown outcome {response.Outcome}"),
         };
 
-        (LossAnswer, LossCost) Order(Node node, TimeSpan now)
+        (LossAnswer, LossCost) Submit(Node node, TimeSpan now)
         {
             (LossAnswer expected, LossCost price) = node.PreviewLoss(givenUp);
-            return (order.Allows(price) ? node.AcceptLoss(now, givenUp) : expected, price);
+            return (request.Allows(price) ? node.AcceptLoss(now, givenUp) : expected, price);
         }
     }
 }

@@ -91,10 +91,10 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             case LearnerStalls stalls:
                 Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
                 break;
-            case JoinFailed { Order: var order, Answer: var response }:
-                string reason = AdminRequestText.Of(order, response);
-                if (order.Node == self) _whyNotJoined = reason;
-                if (_failures.IsDue((order.Node, response.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, order.Node.Value, order.Address, reason);
+            case JoinFailed { Order: var request, Answer: var response }:
+                string reason = AdminRequestText.Of(request, response);
+                if (request.Node == self) _whyNotJoined = reason;
+                if (_failures.IsDue((request.Node, response.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, request.Node.Value, request.Address, reason);
                 break;
         }
     }

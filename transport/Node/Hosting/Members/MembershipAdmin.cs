@@ -17,35 +17,35 @@ namespace DEngine.Engine;
 internal sealed class MembershipAdmin(
     NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, HostedLeaderServices leaderServices)
 {
-    public static MemberOrder JoinOrder(uint node, string? address) =>
+    public static MemberOrder CreateJoinRequest(uint node, string? address) =>
         MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address)
             ?? throw new InvalidRequestException("The address must have the form HOST:PORT."));
 
-    public static MemberOrder ChangeOrder(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
+    public static MemberOrder CreateChangeRequest(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
         MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
 
-    public static MemberOrder TransferOrder(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
+    public static MemberOrder CreateTransferRequest(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
 
-    public Task<bool> ExecuteAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
-        ExecuteAsync(by, order, context.Services.RequestTimeout, errorOf: null, cancellationToken);
+    public Task<bool> ExecuteAsync(Administrator? by, MemberOrder request, CancellationToken cancellationToken) =>
+        ExecuteAsync(by, request, context.Services.RequestTimeout, errorOf: null, cancellationToken);
 
     /// <param name="by">The administrator, or null if the application is the caller.</param>
-    /// <param name="order">The requested change.</param>
+    /// <param name="request">The requested change.</param>
     /// <param name="patience">How long the request may wait for its turn.</param>
     /// <param name="errorOf">Creates another API's exception from the status and the message of a rejection that changed nothing.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the request.</param>
     public async Task<bool> ExecuteAsync(
-        Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
+        Administrator? by, MemberOrder request, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
-        if (!order.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
+        if (!request.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, request, patience, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its leader services to stop. It runs the same application, so this node knows how long that can take.
         if (adminResponse.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
-            (adminResponse, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
+            (adminResponse, mayHaveActed) = await SubmitAsync(by, request, longer, cancellationToken).ConfigureAwait(false);
         if (adminResponse.Status == OrderStatus.Done) return mayHaveActed;
-        string reason = context.Advise(AdminRequestText.Of(order, adminResponse));
+        string reason = context.Advise(AdminRequestText.Of(request, adminResponse));
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
@@ -114,13 +114,13 @@ internal sealed class MembershipAdmin(
     private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
         loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), UpgradeOutcome.Of(node.Raft)), cancellationToken);
 
-    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder request, TimeSpan patience, CancellationToken cancellationToken)
     {
         PendingOrder pending = await loop.AskAsync(
             by,
-            (running, now) => by is not null ? running.SubmitOrder(order, now + patience, AccessGate.MarkOf(by, running), by.HasCaughtUp)
-                : leaderServices.IsClosed && order == MemberOrder.StepDown(running.Id) ? running.StepDownBeforeStop(now + patience)
-                : running.SubmitOrder(order, now + patience),
+            (running, now) => by is not null ? running.SubmitOrder(request, now + patience, AccessGate.MarkOf(by, running), by.HasCaughtUp)
+                : leaderServices.IsClosed && request == MemberOrder.StepDown(running.Id) ? running.StepDownBeforeStop(now + patience)
+                : running.SubmitOrder(request, now + patience),
             cancellationToken).ConfigureAwait(false);
         try
         {

@@ -39,8 +39,8 @@ internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(term
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        var order = new AcceptLossRequest(parsed.GetValue(_giveUp) ?? [], parsed.GetValue(_emptyStore) ? true : null, parsed.GetValue(_dryRun) ? true : null);
-        return cluster.PostAsync("/accept-loss", JsonSerializer.SerializeToUtf8Bytes(order, ApiJson.Default.AcceptLossRequest), cancellationToken);
+        var request = new AcceptLossRequest(parsed.GetValue(_giveUp) ?? [], parsed.GetValue(_emptyStore) ? true : null, parsed.GetValue(_dryRun) ? true : null);
+        return cluster.PostAsync("/accept-loss", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.AcceptLossRequest), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

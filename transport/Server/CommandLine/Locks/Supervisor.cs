@@ -27,21 +27,21 @@ internal static class Supervisor
     /// <summary>The current time on the clock that deadlines use, in milliseconds. All processes on a machine share this clock.</summary>
     public static long NowMs => (long)BootClock.Now.TotalMilliseconds;
 
-    public static int Run(string ordersPipe, string reportsPipe)
+    public static int Run(string commandsPipe, string reportsPipe)
     {
         // The pipes are never disposed, because that would block until a read in progress completes.
-        BinaryReader orders = new(new AnonymousPipeClientStream(PipeDirection.In, ordersPipe));
+        BinaryReader commands = new(new AnonymousPipeClientStream(PipeDirection.In, commandsPipe));
         BinaryWriter reports = new(new AnonymousPipeClientStream(PipeDirection.Out, reportsPipe));
         ProcessTree.Rename(Name);
         ProcessTree.AdoptOrphans();
         try
         {
-            string[] words = ReadList(orders, orders.ReadString);
-            byte[][] environment = ReadList(orders, () => orders.ReadBytes(orders.ReadInt32()));
-            long deadlineMs = orders.ReadInt64();
+            string[] words = ReadList(commands, commands.ReadString);
+            byte[][] environment = ReadList(commands, () => commands.ReadBytes(commands.ReadInt32()));
+            long deadlineMs = commands.ReadInt64();
             if (NowMs >= deadlineMs) return MissedDeadline;
-            int command = JobStart.Spawn(words, environment, closed: [ordersPipe, reportsPipe]);
-            return Supervise(command, deadlineMs, orders, reports);
+            int command = JobStart.Spawn(words, environment, closed: [commandsPipe, reportsPipe]);
+            return Supervise(command, deadlineMs, commands, reports);
         }
         catch (Win32Exception e)
         {
@@ -55,7 +55,7 @@ internal static class Supervisor
         }
     }
 
-    private static int Supervise(int command, long deadlineMs, BinaryReader orders, BinaryWriter reports)
+    private static int Supervise(int command, long deadlineMs, BinaryReader commands, BinaryWriter reports)
     {
         Report(reports, command);
         bool commandRuns = true;
@@ -81,15 +81,15 @@ internal static class Supervisor
 
         void Listen()
         {
-            while (orders.ReadBytes(sizeof(long)) is { Length: sizeof(long) } bytes && BitConverter.ToInt64(bytes) is var order)
-                _ = order == Leave ? outcome.TrySetResult(Leave) : deadline.Change(Until(order), Timeout.InfiniteTimeSpan);
+            while (commands.ReadBytes(sizeof(long)) is { Length: sizeof(long) } bytes && BitConverter.ToInt64(bytes) is var instruction)
+                _ = instruction == Leave ? outcome.TrySetResult(Leave) : deadline.Change(Until(instruction), Timeout.InfiniteTimeSpan);
             _ = outcome.TrySetResult(0);
         }
     }
 
     private static TimeSpan Until(long deadlineMs) => TimeSpan.FromMilliseconds(Math.Max(0, deadlineMs - NowMs));
 
-    private static T[] ReadList<T>(BinaryReader orders, Func<T> readItem) => [.. Enumerable.Range(0, orders.ReadInt32()).Select(_ => readItem())];
+    private static T[] ReadList<T>(BinaryReader commands, Func<T> readItem) => [.. Enumerable.Range(0, commands.ReadInt32()).Select(_ => readItem())];
 
     private static void Report(BinaryWriter reports, int number)
     {

@@ -8,7 +8,7 @@ namespace DEngine.Server.CommandLine.Locks;
 internal sealed class SupervisorLink : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly BinaryWriter _orders;
+    private readonly BinaryWriter _commands;
     private readonly BinaryReader _reports;
     private readonly Process _process;
 
@@ -18,16 +18,16 @@ internal sealed class SupervisorLink : IDisposable
     /// <exception cref="Win32Exception">The supervisor cannot be started.</exception>
     public SupervisorLink()
     {
-        AnonymousPipeServerStream orders = new(PipeDirection.Out, HandleInheritability.Inheritable);
+        AnonymousPipeServerStream commands = new(PipeDirection.Out, HandleInheritability.Inheritable);
         AnonymousPipeServerStream reports = new(PipeDirection.In, HandleInheritability.Inheritable);
-        (_orders, _reports) = (new BinaryWriter(orders), new BinaryReader(reports));
+        (_commands, _reports) = (new BinaryWriter(commands), new BinaryReader(reports));
 
         // This path also keeps "dengine" out of the supervisor's command line, where pkill -f would find it.
         string program = File.Exists("/proc/self/exe") ? "/proc/self/exe" : Environment.ProcessPath!;
         string[] assembly = Path.GetFileName(Environment.ProcessPath) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
         _process = Signals.StartWithSignalsBlocked(
-            new(program, [.. assembly, Supervisor.Name, orders.GetClientHandleAsString(), reports.GetClientHandleAsString()]));
-        orders.DisposeLocalCopyOfClientHandle();
+            new(program, [.. assembly, Supervisor.Name, commands.GetClientHandleAsString(), reports.GetClientHandleAsString()]));
+        commands.DisposeLocalCopyOfClientHandle();
         reports.DisposeLocalCopyOfClientHandle();
         Exited = _process.WaitForExitAsync();
     }
@@ -44,16 +44,16 @@ internal sealed class SupervisorLink : IDisposable
     /// <summary>Tells the supervisor to start the command. From then on, each renewal of the lease extends the deadline.</summary>
     public void Start(string[] words, byte[][] environment, KeyLease lease) => Send(() =>
     {
-        _orders.Write(words.Length);
-        Array.ForEach(words, _orders.Write);
-        _orders.Write(environment.Length);
+        _commands.Write(words.Length);
+        Array.ForEach(words, _commands.Write);
+        _commands.Write(environment.Length);
         foreach (byte[] variable in environment)
         {
-            _orders.Write(variable.Length);
-            _orders.Write(variable);
+            _commands.Write(variable.Length);
+            _commands.Write(variable);
         }
 
-        void WriteDeadline() => _orders.Write(Supervisor.NowMs + (long)lease.TimeUntilLost.TotalMilliseconds);
+        void WriteDeadline() => _commands.Write(Supervisor.NowMs + (long)lease.TimeUntilLost.TotalMilliseconds);
         lease.Renewed += () => Send(WriteDeadline);
         WriteDeadline();
     });
@@ -63,12 +63,12 @@ internal sealed class SupervisorLink : IDisposable
         () => _reports.ReadBytes(sizeof(int)) is { Length: sizeof(int) } report ? BitConverter.ToInt32(report) : (int?)null,
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    public void Leave() => Send(() => _orders.Write((long)Supervisor.Leave));
+    public void Leave() => Send(() => _commands.Write((long)Supervisor.Leave));
 
     /// <summary>Closes the pipe, as the death of this process would. The supervisor then kills whatever is still running, and exits.</summary>
     public void Dispose()
     {
-        Send(_orders.Dispose);
+        Send(_commands.Dispose);
         if (!_process.HasExited) Signals.Send([Id], Signals.Continue);
     }
 

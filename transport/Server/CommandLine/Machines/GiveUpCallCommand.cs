@@ -11,7 +11,7 @@ internal sealed class GiveUpCallCommand(Terminal terminal) : MachineAdminCommand
     protected override Command Define() =>
         new("give-up", "Stop retrying a pending external call; the service is told that its outcome is unknown") { Name, _key };
 
-    protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Key: parsed.GetValue(_key));
+    protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Key: parsed.GetValue(_key));
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

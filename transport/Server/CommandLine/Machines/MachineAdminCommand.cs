@@ -13,11 +13,11 @@ internal abstract class MachineAdminCommand(Terminal terminal, string path, bool
 
     protected static bool HasChanged(byte[] body) => ParseResponse(body).Changed == true;
 
-    protected abstract MachineAdminRequest OrderOf(ParseResult parsed);
+    protected abstract MachineAdminRequest CreateRequest(ParseResult parsed);
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineAdminRequest);
+        byte[] order = JsonSerializer.SerializeToUtf8Bytes(CreateRequest(parsed), ApiJson.Default.MachineAdminRequest);
         ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
         return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.UsageError,
             $"this endpoint does not support {path}: it is a node that runs an older release, or a monitoring port. "

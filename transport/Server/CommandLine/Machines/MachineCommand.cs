@@ -140,7 +140,7 @@ internal static class MachineCommand
             return reply;
         }
 
-        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!);
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!);
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
@@ -162,7 +162,7 @@ internal static class MachineCommand
 
         protected override Command Define() => new("skip", "Skip the command that halted a state machine, on all nodes") { Name, _entry };
 
-        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
 
         protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} continues without entry {parsed.GetValue(_entry)}");
     }
@@ -174,7 +174,7 @@ internal static class MachineCommand
         protected override Command Define() =>
             new("adopt", "Resume a halted state machine from one node's state; the other nodes discard theirs") { Name, _node };
 
-        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
             Say($"{parsed.GetValue(Name)} continues with the state of node {parsed.GetValue(_node)}");
@@ -187,7 +187,7 @@ internal static class MachineCommand
 
         protected override Command Define() => new("skip-event", "Skip the event on which an event handler keeps failing") { Name, _handler, _position };
 
-        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
             Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "
@@ -201,7 +201,7 @@ internal static class MachineCommand
         protected override Command Define() =>
             new("remove-handler", "Discard the events that are retained for a handler that the application no longer registers") { Name, _handler };
 
-        protected override MachineAdminRequest OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
 
         protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
             ? Say($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")

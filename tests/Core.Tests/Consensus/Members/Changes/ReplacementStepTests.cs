@@ -69,11 +69,11 @@ public sealed class ReplacementStepTests
     [InlineData("1 2 3w", null, null, "n3:1")]
     [InlineData("1 2 3w", "said:1", "ordered:1", "ordered:1")]
     public void A_node_that_has_left_joins_at_the_address_in_the_admin_request_else_its_own_else_the_one_in_the_file(
-        string listed, string? said, string? ordered, string? address)
+        string listed, string? said, string? requested, string? address)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
         n1.Admits(3, Wiped with { Address = said }, MessageKind.PreVoteRequest);
-        Replacement replacement = ordered is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = ordered };
+        Replacement replacement = requested is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = requested };
         Assert.Equal(address is null ? Rejected(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
         Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.FindOrDefault(N3).Address, n1.Raft.Membership.IsWitness(N3)));
     }

@@ -97,21 +97,21 @@ public sealed class LossDecisionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_learner_that_turns_out_to_hold_more_is_reported_unless_an_operator_has_given_it_up(bool isOrdered)
+    public void A_learner_that_turns_out_to_hold_more_is_reported_unless_an_operator_has_given_it_up(bool isRequested)
     {
         ScriptedRaft node = Start(Lost with { Members = "1 2 3 (4)" });
         RecoveryNotice response = Ask(node);
         Assert.True(node.From(2, response).From(3, response).From(4, response).Raft.Counts);
-        if (isOrdered) Order(node);
+        if (isRequested) RequestAcceptLoss(node);
         node.From(4, response with { Last = At(2, 9) });
-        Assert.Equal(isOrdered ? [] : [new RecoveryEvent(RecoveryStage.HeldByLearner, Lost.Recovery, At(2, 3), At(2, 9))], node.Events);
+        Assert.Equal(isRequested ? [] : [new RecoveryEvent(RecoveryStage.HeldByLearner, Lost.Recovery, At(2, 3), At(2, 9))], node.Events);
     }
 
     [Theory]
     [InlineData(RecoveryReason.None)]
     [InlineData(RecoveryReason.Superseded)]
     public void An_intact_node_or_a_stale_copy_has_no_loss_to_accept(RecoveryReason reason) =>
-        Assert.Equal(new LossAnswer(LossOutcome.NothingToAccept), Order(Start(new() { Recovery = reason })));
+        Assert.Equal(new LossAnswer(LossOutcome.NothingToAccept), RequestAcceptLoss(Start(new() { Recovery = reason })));
 
     [Fact]
     public void A_recovering_node_would_accept_a_loss_if_the_admin_request_names_the_silent_peers()
@@ -132,7 +132,7 @@ public sealed class LossDecisionTests
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
         for (int i = 0; i < unanswered; i++) node.TimeOut();
-        Assert.Equal(new LossAnswer(LossOutcome.Accepted, new NodeId(longest), At(2, last)), Order(node));
+        Assert.Equal(new LossAnswer(LossOutcome.Accepted, new NodeId(longest), At(2, last)), RequestAcceptLoss(node));
         Assert.Equal([new RecoveryEvent(RecoveryStage.LossOrdered, Lost.Recovery, At(2, 3), At(2, last))], node.Events);
     }
 
@@ -144,7 +144,7 @@ public sealed class LossDecisionTests
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
-        Assert.Equal(new LossAnswer(LossOutcome.Accepted, N2, At(2, reported)), Order(node));
+        Assert.Equal(new LossAnswer(LossOutcome.Accepted, N2, At(2, reported)), RequestAcceptLoss(node));
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class LossDecisionTests
     public void A_node_that_may_no_longer_be_a_voter_reports_its_own_log_as_the_longest()
     {
         ScriptedRaft node = Start(Lost with { Logged = (3, "(1) 2 3") });
-        Order(node);
+        RequestAcceptLoss(node);
         Assert.Equal([new RecoveryEvent(RecoveryStage.LossOrdered, Lost.Recovery, At(2, 3), At(2, 3))], node.Events);
     }
 
@@ -176,7 +176,7 @@ public sealed class LossDecisionTests
     public void An_accepted_loss_is_over_when_an_entry_of_the_next_leader_is_committed_and_durable()
     {
         ScriptedRaft node = Start(Lost);
-        Order(node);
+        RequestAcceptLoss(node);
         Assert.True(node.Append(3, At(2, 3), 3).Raft.IsRecovering);
         Assert.True(node.Append(3, At(2, 3), 4, Entries(4, 3)).Raft.IsRecovering);
         Assert.Equal([RecoveryStage.Ended], node.Sync().Stages);
@@ -191,7 +191,7 @@ public sealed class LossDecisionTests
     public void A_commit_that_only_the_log_remembers_does_not_end_an_accepted_loss()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 });
-        Order(node);
+        RequestAcceptLoss(node);
         Assert.True(node.From(2, new Heartbeat(2, 3, 1)).Raft.IsRecovering);
         Assert.False(node.Append(2, At(2, 3), 3).Raft.IsRecovering);
     }
@@ -200,7 +200,7 @@ public sealed class LossDecisionTests
     public void A_leader_ends_its_accepted_loss_with_its_first_commit()
     {
         ScriptedRaft node = Start(Lost);
-        Order(node);
+        RequestAcceptLoss(node);
         Assert.True(node.Win().Sync().Raft.IsRecovering);
         Assert.Equal([RecoveryStage.Ended], node.Accepted(2).Stages);
     }
@@ -233,7 +233,7 @@ public sealed class LossDecisionTests
     private static RecoveryNotice ReportOf(ScriptedRaft node) =>
         Assert.Single(node.From(3, new RecoveryNotice(2, RecoveryStep.Report, 7, default, default, false, false)).SentTo<RecoveryNotice>(3));
 
-    private static LossAnswer Order(ScriptedRaft node)
+    private static LossAnswer RequestAcceptLoss(ScriptedRaft node)
     {
         LossAnswer response = node.Raft.AcceptLoss(node.Now, N1, N2, N3, N4);
         node.Pass();
@@ -243,7 +243,7 @@ public sealed class LossDecisionTests
     private static ScriptedRaft AcceptedBehindLongerLog()
     {
         ScriptedRaft node = Start(Lost);
-        Order(node.From(2, Ask(node) with { Last = At(2, 9) }));
+        RequestAcceptLoss(node.From(2, Ask(node) with { Last = At(2, 9) }));
         return node;
     }
 

@@ -9,14 +9,14 @@ internal static class AdminRequestText
 {
     private const string Recover = "If a majority of the voters is permanently lost, see `dengine recover`.";
 
-    public static string Of(MemberOrder order, in OrderAnswer response)
+    public static string Of(MemberOrder request, in OrderAnswer response)
     {
         uint node = response.Node.Value;
         return response.Status switch
         {
-            OrderStatus.NoLeader when order.Kind == OrderKind.JoinSelf =>
+            OrderStatus.NoLeader when request.Kind == OrderKind.JoinSelf =>
                 "No leader responded. Check that a member in this node's initial_cluster is running, that the cluster has a leader, and that its nodes can "
-                + $"reach {order.Address}.",
+                + $"reach {request.Address}.",
             OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired =>
                 "No leader with a quorum responded: start the voters that are down. If a voter has moved, also update its address in the initial_cluster of "
                 + $"the other nodes, and restart them. {Recover}",
@@ -25,10 +25,10 @@ internal static class AdminRequestText
             OrderStatus.NotHeard when response.Address is { } address =>
                 $"Node {node} does not respond to the leader at {address}: start it at that address, with the same cluster_id, and with a data directory that "
                 + "is empty or belongs to this cluster.",
-            OrderStatus.NotHeard when order.Kind == OrderKind.Join => $"Node {node} does not respond to the leader: start it, and specify its address.",
+            OrderStatus.NotHeard when request.Kind == OrderKind.Join => $"Node {node} does not respond to the leader: start it, and specify its address.",
             OrderStatus.NotHeard =>
                 $"Node {node} does not respond to the leader, or does not count toward the quorum: start it if it is down, and see `dengine cluster`.",
-            OrderStatus.NotCaughtUp when order.Kind == OrderKind.Transfer =>
+            OrderStatus.NotCaughtUp when request.Kind == OrderKind.Transfer =>
                 $"Node {node} cannot become the leader, because it does not count toward the quorum; `dengine cluster` shows why. If it has lost its data "
                 + $"directory, run `dengine replace {node}` first.",
             OrderStatus.NotCaughtUp => $"Node {node} has not caught up; `dengine cluster` shows its lag.",
@@ -39,7 +39,7 @@ internal static class AdminRequestText
             OrderStatus.NotVoter => $"Node {node} is a learner, and cannot become the leader: specify a voter.",
             OrderStatus.ReadOnly =>
                 $"Node {node} is a read-only learner. To make it a voter, remove it, start it with status = 0, and run `dengine join {node}`.",
-            OrderStatus.LastVoter when order.Kind == OrderKind.StepDown =>
+            OrderStatus.LastVoter when request.Kind == OrderKind.StepDown =>
                 "There is no other node to transfer leadership to: the leader is the only voter with data. Add and promote another node first.",
             OrderStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
             OrderStatus.Witness => $"Node {node} is a witness, and cannot become the leader: specify a voter with data.",
@@ -48,7 +48,7 @@ internal static class AdminRequestText
                 + $"has moved with its data, stop it at the old address, start it at the new one, and run `dengine join {node} --address HOST:PORT`. If it has "
                 + $"lost its data, run `dengine replace {node}`.",
             OrderStatus.AddressTaken => $"{response.Address} is the address of node {node}. Use another one, or move or remove that node first.",
-            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {response.Address}, not {order.Address}: correct one of the two.",
+            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {response.Address}, not {request.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and cannot rejoin until an operator runs `dengine join {node}`.",
             OrderStatus.Outdated => Outdated(node, response.Level),
             OrderStatus.Unchecked =>

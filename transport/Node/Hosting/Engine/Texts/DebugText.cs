@@ -16,8 +16,8 @@ internal static class DebugText
         SteppedDown { Reason: var reason } => $"Stepping down: {reason}",
         AppendRetried retry => $"Node {retry.Peer.Value} is missing entry {retry.Refused}: retrying append_entries from entry {retry.Next}",
         CommandRefused rejected => $"Rejected a write attempt ({rejected.Status}); {rejected.PendingWrites} writes ({rejected.PendingBytes} bytes) are pending",
-        OrderAnswered { Answer.Status: OrderStatus.Done, Order: var order } => $"Membership request {order}: done",
-        OrderAnswered { Answer: var response, Order: var order } => $"Membership request {order}: {AdminRequestText.Of(order, response)}",
+        OrderAnswered { Answer.Status: OrderStatus.Done, Order: var request } => $"Membership request {request}: done",
+        OrderAnswered { Answer: var response, Order: var request } => $"Membership request {request}: {AdminRequestText.Of(request, response)}",
         _ => null,
     };
 

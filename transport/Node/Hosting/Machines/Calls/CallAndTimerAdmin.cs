@@ -8,7 +8,7 @@ namespace DEngine.Calls;
 /// <summary>
 /// Executes the admin requests about a pending external call, and about timers and call results that have failed. See docs/guides/calls.md. Thread-safe.
 /// </summary>
-internal sealed class CallAndTimerAdmin(ServiceAdmin orders)
+internal sealed class CallAndTimerAdmin(ServiceAdmin admin)
 {
     /// <summary>The maximum number of entries that are proposed concurrently.</summary>
     private const int Batch = 64;
@@ -16,7 +16,7 @@ internal sealed class CallAndTimerAdmin(ServiceAdmin orders)
     public async Task<bool> GiveUpCallAsync(Administrator? by, string name, string key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return (await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).PendingCalls.Find(key) is { } call
+        return (await admin.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).PendingCalls.Find(key) is { } call
             && await SendAsync(name, [call.EndAs(CallOutcome.Unknown)], cancellationToken).ConfigureAwait(false) != default;
     }
 
@@ -28,7 +28,7 @@ internal sealed class CallAndTimerAdmin(ServiceAdmin orders)
 
     private async Task<RetryFailedResult> ResolveAsync(Administrator? by, string name, long? index, bool isRetry, CancellationToken cancellationToken)
     {
-        ServiceData data = await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false);
+        ServiceData data = await admin.ReadAsync(by, name, cancellationToken).ConfigureAwait(false);
         IEnumerable<FailedCommand> named = index is null ? data.Failed : data.FindFailed(index.Value) is { } one ? [one] : [];
         return await SendAsync(name, named.Select(failed => new ServiceCommand.Resolve(failed.Index, isRetry)), cancellationToken).ConfigureAwait(false);
     }
@@ -38,7 +38,7 @@ internal sealed class CallAndTimerAdmin(ServiceAdmin orders)
         (int succeeded, int failed) = (0, 0);
         foreach (ServiceCommand[] batch in entries.Chunk(Batch))
         {
-            foreach (ServiceReply reply in await orders.SendAsync(name, batch, cancellationToken).ConfigureAwait(false))
+            foreach (ServiceReply reply in await admin.SendAsync(name, batch, cancellationToken).ConfigureAwait(false))
             {
                 if (reply.Status == ServiceStatus.Failed) failed++;
                 else if (!reply.IsTooLate) succeeded++;

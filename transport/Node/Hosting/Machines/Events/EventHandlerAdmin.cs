@@ -6,7 +6,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Events;
 
 /// <summary>Executes the admin requests about a stuck event handler. See docs/guides/services.md. Thread-safe.</summary>
-internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin orders)
+internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin admin)
 {
     /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
@@ -16,7 +16,7 @@ internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin orders
         ArgumentNullException.ThrowIfNull(handler);
         for (TimeSpan until = context.Clock.Now + ProgressPatience; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
-            EventLog events = (await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events;
+            EventLog events = (await admin.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events;
             HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(
                 $"No such event handler is recorded for \"{name}\". Recorded handlers: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
             { IsConfidential = true };
@@ -32,7 +32,7 @@ internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin orders
             StoredEvent next = events.After(known.Handled).First(known.Needs);
             if (next.Position == named.Position)
             {
-                _ = await orders.SendAsync(name, [new ServiceCommand.Handled(known.Id.ToString(), position.Number)], cancellationToken).ConfigureAwait(false);
+                _ = await admin.SendAsync(name, [new ServiceCommand.Handled(known.Id.ToString(), position.Number)], cancellationToken).ConfigureAwait(false);
                 return true;
             }
 
@@ -45,8 +45,8 @@ internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin orders
     public async Task<bool> RemoveEventHandlerAsync(Administrator? by, string name, string handler, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        if (FindHandler((await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events, name, handler) is not { } known) return false;
-        _ = await orders.SendAsync(name, [new ServiceCommand.RemoveHandler(known.Id.ToString())], cancellationToken).ConfigureAwait(false);
+        if (FindHandler((await admin.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events, name, handler) is not { } known) return false;
+        _ = await admin.SendAsync(name, [new ServiceCommand.RemoveHandler(known.Id.ToString())], cancellationToken).ConfigureAwait(false);
         return true;
     }
 
