@@ -199,7 +199,7 @@ public sealed class Applier
                 return ApplyCommand(entry.Index, entry.Payload.Span, out reply);
             case EntryKind.RegisterSession:
                 ReadOnlySpan<byte> owner = entry.Payload.Span;
-                reply = WriteNumber(_sessions.Register(entry.Position, Access.State.FindLogin(CallerMark.Take(ref owner).Login)?.Login ?? 0));
+                reply = WriteNumber(_sessions.Register(entry.Position, Access.State.FindUserByLoginId(CallerMark.Take(ref owner).LoginId)?.LoginId ?? 0));
                 return ApplyStatus.Applied;
             default:
                 Invariant.Broken($"entry {entry.Position} has an unknown kind ({entry.Kind})");
@@ -367,7 +367,7 @@ public sealed class Applier
     /// </summary>
     private bool IsOfAnother(ulong id, CallerMark caller) => caller.Kind switch
     {
-        CallerKind.SessionOwner => _sessions.Find(id) is { } session && session.Owner != caller.Login,
+        CallerKind.SessionOwner => _sessions.Find(id) is { } session && session.Owner != caller.LoginId,
         CallerKind.Anonymous => Access.State.IsEnabled && _sessions.Find(id) is { Owner: not 0 },
         _ => false,
     };
@@ -390,7 +390,7 @@ public sealed class Applier
     private void Run(CallerMark caller, ReadOnlySpan<byte> command)
     {
         if (HasAccessControl && Access.TryReply(Applied.Index, caller, command, _reply)) return;
-        bool hasCaller = caller.Login != 0 && (StoreCommand.IsGrant(command) || ServiceCommand.TryFind(command, out _));
-        _stateMachine.Apply(hasCaller ? Context with { Caller = Access.State.FindLogin(caller.Login)?.Name } : Context, command, _reply);
+        bool hasCaller = caller.LoginId != 0 && (StoreCommand.IsGrant(command) || ServiceCommand.TryFind(command, out _));
+        _stateMachine.Apply(hasCaller ? Context with { Caller = Access.State.FindUserByLoginId(caller.LoginId)?.Name } : Context, command, _reply);
     }
 }

@@ -64,7 +64,7 @@ public sealed partial class Node
                 case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;
                 case StateChunk m: node.Machines?.OnStateChunk(from, m, attachment.Bytes, now); break;
                 case ArchiveNotice m: node.Archive?.OnNotice(from, m); break;
-                case LoginNotice: node.SharedLogins.OnNotice(from, attachment.Bytes); break;
+                case LoginNotice: node.CredentialSharing.OnNotice(from, attachment.Bytes); break;
                 default: Invariant.Broken($"nothing handles a {TMessage.Kind}"); break;
             }
         }

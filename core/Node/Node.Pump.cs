@@ -205,9 +205,9 @@ public sealed partial class Node
 
     private void TendStore(TimeSpan now)
     {
-        Logins.Tick(_condition.MayPropose && !_freeSpace.IsUnwritable(now), now);
+        Authentication.Tick(_condition.MayPropose && !_freeSpace.IsUnwritable(now), now);
         _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(now), Memory.Budget, now);
-        SharedLogins.Tick(now);
+        CredentialSharing.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _quotas.Tick();
         _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);

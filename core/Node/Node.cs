@@ -210,8 +210,8 @@ public sealed partial class Node
             Archive = new ArchiveManager(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
         }
 
-        Logins = new AuthenticationTracker(_raft, _applier);
-        SharedLogins = new CredentialSharing(_raft, _applier.Access, _sender, ports.Network);
+        Authentication = new AuthenticationTracker(_raft, _applier);
+        CredentialSharing = new CredentialSharing(_raft, _applier.Access, _sender, ports.Network);
 
         var copies = new ForwardedCopies();
         var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
@@ -249,7 +249,7 @@ public sealed partial class Node
             ApplyCommitted(isStarting: true);
         }
 
-        Logins.Tick(mayPropose: false, now);
+        Authentication.Tick(mayPropose: false, now);
         if (!_condition.MayShow) Gate.Hide();
     }
 
@@ -350,9 +350,9 @@ public sealed partial class Node
 
     internal AccessControl Access => _applier.Access;
 
-    internal AuthenticationTracker Logins { get; }
+    internal AuthenticationTracker Authentication { get; }
 
-    internal CredentialSharing SharedLogins { get; }
+    internal CredentialSharing CredentialSharing { get; }
 
     internal MemoryBudgetCheck Memory { get; }
 
@@ -494,8 +494,8 @@ public sealed partial class Node
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         _raft.OnGreeting(from, sender, _now = now);
-        Logins.OnHandshake(sender);
-        SharedLogins.OnHandshake(from);
+        Authentication.OnHandshake(sender);
+        CredentialSharing.OnHandshake(from);
     }
 
     /// <inheritdoc cref="RaftNode.Suspect"/>

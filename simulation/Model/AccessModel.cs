@@ -24,7 +24,7 @@ internal sealed class AccessModel
     private readonly Dictionary<(string Role, string Service, string Message), ServiceAccess> _services = [];
 
     /// <summary>For each user, the index of the entry that created the user or last set its password.</summary>
-    public Dictionary<string, long> Logins { get; } = [];
+    public Dictionary<string, long> CredentialIds { get; } = [];
 
     public bool IsEnabled
     {
@@ -36,7 +36,7 @@ internal sealed class AccessModel
 
     public bool WasEverDisabled { get; private set; }
 
-    /// <summary>The <see cref="Logins"/> values of the users that have the root role, or null if anyone may administer.</summary>
+    /// <summary>The <see cref="CredentialIds"/> values of the users that have the root role, or null if anyone may administer.</summary>
     public long[]? Administrators { get; private set; }
 
     /// <summary>The users that have ever had the root role.</summary>
@@ -66,7 +66,7 @@ internal sealed class AccessModel
     public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
     {
         CallerMark caller = CallerMark.Take(ref command);
-        string? user = Caller = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
+        string? user = Caller = CredentialIds.FirstOrDefault(credential => credential.Value == caller.LoginId).Key;
         bool isOfNode = caller == default && IsOfNode(command);
         if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
         {
@@ -76,9 +76,9 @@ internal sealed class AccessModel
 
         if (AccessCommand.TryRead(command) is not { } change) return null;
         AccessStatus status = Change(change, store.Index);
-        string[] administrators = [.. Logins.Keys.Where(name => Has(name, Root))];
+        string[] administrators = [.. CredentialIds.Keys.Where(name => Has(name, Root))];
         EverAdministrators.UnionWith(administrators);
-        Administrators = IsEnabled ? Array.ConvertAll(administrators, name => Logins[name]) : null;
+        Administrators = IsEnabled ? Array.ConvertAll(administrators, name => CredentialIds[name]) : null;
         var bytes = new ArrayBufferWriter<byte>();
         new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, store.Index, 0, [(long)status]).Write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();
@@ -152,24 +152,24 @@ internal sealed class AccessModel
         switch (command.Action)
         {
             case AccessAction.Enable when !Has(Root, Root):
-                return Logins.ContainsKey(Root) ? AccessStatus.RootRoleMissing : AccessStatus.RootUserMissing;
+                return CredentialIds.ContainsKey(Root) ? AccessStatus.RootRoleMissing : AccessStatus.RootUserMissing;
             case AccessAction.Enable or AccessAction.Disable:
                 IsEnabled = command.Action == AccessAction.Enable;
                 return AccessStatus.Ok;
             case AccessAction.AddUser:
-                return Logins.TryAdd(user, index) ? AccessStatus.Ok : AccessStatus.UserExists;
+                return CredentialIds.TryAdd(user, index) ? AccessStatus.Ok : AccessStatus.UserExists;
             case AccessAction.AddRole:
                 return _roles.Add(role) ? AccessStatus.Ok : AccessStatus.RoleExists;
             case AccessAction.DeleteUser or AccessAction.DeleteRole or AccessAction.RevokeRole when IsEnabled && user is Root or "" && role is Root or "":
                 return AccessStatus.RootRequired;
-            case var _ when user.Length > 0 && !Logins.ContainsKey(user):
+            case var _ when user.Length > 0 && !CredentialIds.ContainsKey(user):
                 return AccessStatus.UserNotFound;
             case AccessAction.DeleteUser:
-                Logins.Remove(user);
+                CredentialIds.Remove(user);
                 _granted.RemoveWhere(grant => grant.User == user);
                 return AccessStatus.Ok;
             case AccessAction.ChangePassword:
-                Logins[user] = index;
+                CredentialIds[user] = index;
                 return AccessStatus.Ok;
             case AccessAction.RevokeRole:
                 return _granted.Remove((user, role)) ? AccessStatus.Ok : AccessStatus.RoleNotGranted;

@@ -35,9 +35,9 @@ internal static class AccessGenerator
         [
             .. new AccessCommand?[]
             {
-                !state.Logins.ContainsKey(Root) ? new(AccessAction.AddUser, Root) : !state.Has(Root, Root) ? new(AccessAction.GrantRole, Root, Root)
+                !state.CredentialIds.ContainsKey(Root) ? new(AccessAction.AddUser, Root) : !state.Has(Root, Root) ? new(AccessAction.GrantRole, Root, Root)
                     : !state.IsEnabled ? new(AccessAction.Enable) : null,
-                !state.Logins.ContainsKey(User) ? new(AccessAction.AddUser, User) : !state.HasRole(Role) ? new(AccessAction.AddRole, Role: Role)
+                !state.CredentialIds.ContainsKey(User) ? new(AccessAction.AddUser, User) : !state.HasRole(Role) ? new(AccessAction.AddRole, Role: Role)
                     : !state.Has(User, Role) ? new(AccessAction.GrantRole, User, Role)
                     : hasService && !state.May(User, Services[0], ServiceAccess.Commands, "") && random.Chance(0.5)
                         ? OnService(new(AccessAction.GrantPermission, Role: Role), ref random) : null,
@@ -63,7 +63,7 @@ internal static class AccessGenerator
     {
         if (!state.IsEnabled || command.Length == 0 || random.Chance(0.1)) return command;
         string name = random.Chance(isChange ? 0.1 : 0.7) ? User : Root;
-        CallerMark caller = random.Chance(0.8) && state.Logins.TryGetValue(name, out long login) ? new(CallerKind.User, login) : CallerMark.Trusted;
+        CallerMark caller = random.Chance(0.8) && state.CredentialIds.TryGetValue(name, out long credentialId) ? new(CallerKind.User, credentialId) : CallerMark.Trusted;
         return caller.Before(command).Span.ToArray();
     }
 

@@ -23,7 +23,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     /// Whether the run changes users and permissions. That is the case in a quarter of the runs, and in most runs with quotas or the simulator's own service.
     /// Other state machines are excluded, because a rejected command would hide what they are expected to do.
     /// </summary>
-    private readonly bool _changesRights = plan.Machine is null or { MayRequireAuthentication: true }
+    private readonly bool _changesPermissions = plan.Machine is null or { MayRequireAuthentication: true }
         && new RandomStreams(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75);
 
     private WorkloadPlan Load => plan.Workload;
@@ -35,7 +35,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         if (!random.Chance(Load.StoreShare)) return null;
         StoreAction action = StoreMix[random.Next(StoreMix.Length)];
         if (Load.QuotaShare > 0 && random.Chance(Load.QuotaShare)) action = StoreAction.Quota;
-        OperationStep step = OperationStep.OfStore(client, number, _changesRights && random.Chance(0.4) ? StoreAction.Access : action);
+        OperationStep step = OperationStep.OfStore(client, number, _changesPermissions && random.Chance(0.4) ? StoreAction.Access : action);
         return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
     }
 

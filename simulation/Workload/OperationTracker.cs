@@ -78,7 +78,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         {
             LogPosition position = world.Machine!.OnCallResponded(client, operation.Command, reply);
             world.Reads.OnAcknowledged(position);
-            if (world.Branches.Of(position).At(position.Index) is { Caller: not null } state && !state.IsAdministrator(LoginIn(operation.Command)))
+            if (world.Branches.Of(position).At(position.Index) is { Caller: not null } state && !state.IsAdministrator(CredentialIdIn(operation.Command)))
                 world.Contents.Add(Quantity.GrantedCalls);
             return nameof(HistoryEventType.Ok);
         }
@@ -257,7 +257,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         ReadConsistencyChecker.JudgeScan(response.Branch!, Client, prefix, response.View.AppliedIndex, _scanned);
     }
 
-    private static long LoginIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login;
+    private static long CredentialIdIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).LoginId;
 
     private static byte[] Encode(in KeyValueCommand command)
     {

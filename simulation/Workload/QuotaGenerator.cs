@@ -10,10 +10,10 @@ internal static class QuotaGenerator
     /// <summary>The quota prefixes: nested prefixes of the transactions' keys, and last the prefix of the registers.</summary>
     private static readonly string[] Prefixes = [StoreRequestGenerator.Prefix, StoreRequestGenerator.Prefix, $"{StoreRequestGenerator.Prefix}0", $"{StoreRequestGenerator.Prefix}1", $"{StoreRequestGenerator.Prefix}1a", "k"];
 
-    public static Quota Change(WorkloadPlan load, bool hasLogins, ref DeterministicRandom random)
+    public static Quota Change(WorkloadPlan load, bool hasAuthentication, ref DeterministicRandom random)
     {
         bool deletes = random.Chance(0.25);
-        if (random.Chance(hasLogins ? 0.6 : 0.2))
+        if (random.Chance(hasAuthentication ? 0.6 : 0.2))
         {
             var user = new Quota(QuotaKind.User, random.Chance(0.7) ? "user" : "root");
             return deletes ? user : random.Chance(0.8) ? user with { Leases = random.Next(2) } : user with { RequestsPerSecond = random.Between(1, 9) };

@@ -111,7 +111,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         Salvage?.OnRead(found);
         if (found.Log.LastIndex < EarlierFailure?.LastIndex) throw EarlierFailure;
         Applier applier = ApplyAll(found, payloads, machine);
-        if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
+        if (RootAccount.IsMissing(directory.AuthRequirement, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
 
         // The first attempt of a salvage may have fallen back to an older checkpoint whose directory is gone, so it discards no state machine.

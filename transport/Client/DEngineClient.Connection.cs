@@ -133,7 +133,7 @@ public sealed partial class DEngineClient
 
         // Send this before any request, so that the member list arrives after the handshake has been checked, and before the response to any read.
         connection.WatchMembers();
-        if (_options.User is not null) wire.Login();
+        if (_options.User is not null) wire.LogIn();
         bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
         _lastWords[address] = isOwn
             ? $"node {connection.Node.Value} accepted the connection"

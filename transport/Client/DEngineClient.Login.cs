@@ -19,7 +19,7 @@ public sealed partial class DEngineClient
     private const ulong LoginId = 0;
 
     /// <summary>The authentication backoff, which all connections share. It is guarded by the lock.</summary>
-    private readonly LoginBackoff _loginBackoff = new();
+    private readonly AuthenticationBackoff _loginBackoff = new();
 
     /// <summary>Changes the credentials that the client authenticates with. Existing leases, locks and watches continue.</summary>
     /// <exception cref="ArgumentException">The user name or the password is invalid.</exception>
@@ -27,7 +27,7 @@ public sealed partial class DEngineClient
     {
         ArgumentNullException.ThrowIfNull(user);
         DEngineClientOptions changed = _options with { User = user, Password = password };
-        CheckLogin(changed);
+        ValidateCredentials(changed);
         lock (_gate)
         {
             _options = changed;
@@ -36,7 +36,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    private static void CheckLogin(DEngineClientOptions options)
+    private static void ValidateCredentials(DEngineClientOptions options)
     {
         string? mistake = options.User is null ? (options.Password is null ? null : "A password requires a user name.")
             : AccessFields.ValidateName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
@@ -60,14 +60,14 @@ public sealed partial class DEngineClient
         {
             return await ReadOnceAsync(read, timeout, cancellationToken);
         }
-        catch (DEngineException error) when (LacksLogin(error))
+        catch (DEngineException error) when (LacksAuthentication(error))
         {
             if (!TryLoginAgain()) throw;
             return await ReadOnceAsync(read, timeout, cancellationToken);
         }
     }
 
-    private bool LacksLogin(DEngineException? error)
+    private bool LacksAuthentication(DEngineException? error)
     {
         if (error is not OverloadedException) return error is UnauthenticatedException;
         lock (_gate) return _wires.GetValueOrDefault(_router.Connection) is { WasLoginOverloaded: true };
@@ -81,7 +81,7 @@ public sealed partial class DEngineClient
             // There is no connection, and the next one will start by authenticating.
             if (_wires.GetValueOrDefault(_router.Connection) is not { } wire) return true;
             if (wire.LoginFailure is not null && !_loginBackoff.IsDue(_clock.Now)) return false;
-            wire.Login();
+            wire.LogIn();
             return true;
         }
     }
@@ -113,7 +113,7 @@ public sealed partial class DEngineClient
         public bool WasLoginOverloaded { get; private set; }
 
         /// <summary>Sends the credentials, unless an attempt is pending. A node of an older release neither supports nor needs authentication.</summary>
-        public void Login()
+        public void LogIn()
         {
             if (_pendingLogins == 0) SendCredentials();
         }

@@ -73,7 +73,7 @@ public sealed partial class DEngineClient
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            if (mayLoginAgain && LacksLogin(stream.Error) && TryLoginAgain())
+            if (mayLoginAgain && LacksAuthentication(stream.Error) && TryLoginAgain())
             {
                 mayLoginAgain = false;
                 continue;

@@ -63,7 +63,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         ArgumentOutOfRangeException.ThrowIfNegative(options.ValueBytesMax);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.TxnOperationsMax, StoreLimits.OperationsMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.TxnOperationsMax, StoreLimits.OperationsCeiling);
-        CheckLogin(options);
+        ValidateCredentials(options);
         _options = options with { RequestTimeout = Timeouts.Finite(options.RequestTimeout) };
         _endpoints = new EndpointList<MemberEndpoint>(
             [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);

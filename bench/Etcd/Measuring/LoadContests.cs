@@ -57,7 +57,7 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
         return api switch
         {
             Api.Etcd or Api.EtcdTls => new EtcdProduct(options.Etcd!) { Tls = tls },
-            Api.Native or Api.NativeTls or Api.Http or Api.Grpc or Api.GrpcTls => new ServerProduct(build) { Tls = tls, RequiresLogin = api == Api.NativeTls },
+            Api.Native or Api.NativeTls or Api.Http or Api.Grpc or Api.GrpcTls => new ServerProduct(build) { Tls = tls, RequiresAuthentication = api == Api.NativeTls },
             Api.DiskFirst or Api.MemFirst or Api.Service => new EmbeddedProduct(build, api),
             Api.DotNext => new DotNextProduct(build),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "This API has no product."),

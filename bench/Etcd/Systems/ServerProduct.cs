@@ -7,7 +7,7 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The <c>dengine</c> server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
-    public override string Name => Tls is null ? "dengine" : RequiresLogin ? "dengine with TLS and authentication" : "dengine with TLS";
+    public override string Name => Tls is null ? "dengine" : RequiresAuthentication ? "dengine with TLS and authentication" : "dengine with TLS";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
 
@@ -17,12 +17,12 @@ internal sealed class ServerProduct(Build build) : Product
     public int? HeapLimitMib { get; init; }
 
     /// <summary>Whether the nodes require authentication. It has an effect only with TLS.</summary>
-    public bool RequiresLogin { get; init; } = true;
+    public bool RequiresAuthentication { get; init; } = true;
 
     public string LogLevel { get; init; } = "error";
 
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
-        Tls is null || !RequiresLogin ? Task.CompletedTask : BenchCredentials.RequireAsync(leader.Endpoint, Tls, cancellationToken);
+        Tls is null || !RequiresAuthentication ? Task.CompletedTask : BenchCredentials.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
     public override ServerProcess Start(BenchClusterLayout layout, int node)
     {

@@ -42,7 +42,7 @@ public sealed partial class RaftNode
     /// <summary>
     /// What this node knows about whether authentication is enabled. <see cref="Nodes.AuthenticationTracker"/> sets it, and peers learn it from the <see cref="Stamp"/>.
     /// </summary>
-    internal AuthRequirement Logins { get; private set; }
+    internal AuthRequirement AuthRequirement { get; private set; }
 
     /// <summary>The description of this node's data directory that is sent in every handshake and with every frame.</summary>
     public ref readonly DirectoryStamp Stamp
@@ -58,7 +58,7 @@ public sealed partial class RaftNode
                     Identity, Incarnation, History, _past, Membership.Losses, (uint)Options.ElectionTimeoutMin.TotalMilliseconds,
                     logged ?? Listed.FindOrDefault(Id).Address)
                 {
-                    AuthenticationRule = Logins,
+                    AuthenticationRule = AuthRequirement,
                     TakesEndorsements = Options.KnowsEndorsements,
                     AppliesBatches = Options.KnowsBatches,
                 };
@@ -162,7 +162,7 @@ public sealed partial class RaftNode
         }
     }
 
-    internal void OnLoginRule(AuthRequirement rule) => (Logins, _stamp) = (rule, _stamp with { AuthenticationRule = rule });
+    internal void OnAuthRequirement(AuthRequirement rule) => (AuthRequirement, _stamp) = (rule, _stamp with { AuthenticationRule = rule });
 
     /// <summary>Records the directory stamp in a peer's handshake, whether the handshake is accepted or rejected.</summary>
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)

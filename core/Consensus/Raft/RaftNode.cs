@@ -130,7 +130,7 @@ public sealed partial class RaftNode
         Identity = directory.Directory;
         Incarnation = directory.Incarnation.IsNone ? directory.Incarnation : directory.Incarnation with { Level = options.KnownLevel };
         _past = directory.Past;
-        OnLoginRule(directory.AuthenticationRule);
+        OnAuthRequirement(directory.AuthenticationRule);
         _historyAtStart = directory.History;
         Listed = listed ?? membership;
         _otherCluster = new OtherCluster(Listed);

@@ -30,7 +30,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     public void OnHandshake(in DirectoryStamp sender)
     {
         bool isOurs = raft.History.IsFormed ? sender.AuthenticationRule.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
-        if (isOurs && sender.AuthenticationRule.At > raft.Logins.At) raft.OnLoginRule(sender.AuthenticationRule);
+        if (isOurs && sender.AuthenticationRule.At > raft.AuthRequirement.At) raft.OnAuthRequirement(sender.AuthenticationRule);
     }
 
     /// <summary>Updates the authentication rule. Call it at startup, and at the end of each pass.</summary>
@@ -39,17 +39,17 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     public void Tick(bool mayPropose, TimeSpan now)
     {
         AccessState state = Access.State;
-        if (!state.IsEnabled && raft.Logins.Root == 0) return;
-        if (raft.History.IsFormed && raft.Logins.Root != raft.History.Root) raft.OnLoginRule(default);
-        bool isMissing = HasUsers && RootAccount.IsMissing(raft.Logins, state, raft.Membership.Losses);
-        if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.Logins.At && !IsTrueOf(raft.Logins, state))
-            raft.OnLoginRule(new AuthRequirement(raft.History.Root, applier.Applied, state.IsEnabled));
+        if (!state.IsEnabled && raft.AuthRequirement.Root == 0) return;
+        if (raft.History.IsFormed && raft.AuthRequirement.Root != raft.History.Root) raft.OnAuthRequirement(default);
+        bool isMissing = HasUsers && RootAccount.IsMissing(raft.AuthRequirement, state, raft.Membership.Losses);
+        if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.AuthRequirement.At && !IsTrueOf(raft.AuthRequirement, state))
+            raft.OnAuthRequirement(new AuthRequirement(raft.History.Root, applier.Applied, state.IsEnabled));
 
         AccessState? from = isMissing ? state : null;
         if (from != _presumedFrom) Access.Presume((_presumedFrom = from) is null ? null : Presumed(state));
 
         // A leader has every committed entry of earlier terms, so the missing entry is lost, and not merely delayed.
-        bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.Logins.At.Term < raft.Term;
+        bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.AuthRequirement.At.Term < raft.Term;
         if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) RequireAgain(now);
     }
 

@@ -27,14 +27,14 @@ internal sealed class CredentialCache
     public int Count => _ends.Count;
 
     /// <summary>All proofs, in no particular order.</summary>
-    public IEnumerable<LoginProof> All => _ends.Select(static end => new LoginProof(end.Key.Login, end.Key.Id, end.Value));
+    public IEnumerable<CredentialProof> All => _ends.Select(static end => new CredentialProof(end.Key.Login, end.Key.Id, end.Value));
 
     /// <summary>Returns whether a node has verified this password.</summary>
-    public bool Knows(in LoginProof password) => Volatile.Read(ref _ends).ContainsKey((password.Login, password.Id));
+    public bool Knows(in CredentialProof password) => Volatile.Read(ref _ends).ContainsKey((password.LoginId, password.Id));
 
     /// <param name="token">The token, with the expiration time that it was issued with.</param>
     /// <param name="atMs">The time to check, in Unix milliseconds.</param>
-    public bool IsValid(in LoginProof token, long atMs) => EndOf(token) > atMs;
+    public bool IsValid(in CredentialProof token, long atMs) => EndOf(token) > atMs;
 
     /// <summary>
     /// Returns the renewed proof that results from using a token, or null if the token is not renewed. A renewal lasts a tenth longer than the lifetime, so a
@@ -45,7 +45,7 @@ internal sealed class CredentialCache
     /// The token, with the expiration time that it was issued with. An expired token stays expired, even on a stream that is still open.
     /// </param>
     /// <param name="lifetimeMs">How long an unused token is valid.</param>
-    public LoginProof? RenewalOf(in LoginProof token, long lifetimeMs)
+    public CredentialProof? RenewalOf(in CredentialProof token, long lifetimeMs)
     {
         (long nowMs, long tenthMs) = (UnixMs(), lifetimeMs / 10);
         long leftMs = EndOf(token) - nowMs;
@@ -56,28 +56,28 @@ internal sealed class CredentialCache
     /// Adds a proof. The later of two expiration times wins, so proofs may arrive in any order and any number of times. Returns false if the proof adds nothing
     /// or has expired, or if the cache is full.
     /// </summary>
-    public bool TryAdd(in LoginProof proof, AccessState users)
+    public bool TryAdd(in CredentialProof proof, AccessState users)
     {
-        bool isNews = _ends.TryGetValue((proof.Login, proof.Id), out long endMs)
+        bool isNews = _ends.TryGetValue((proof.LoginId, proof.Id), out long endMs)
             ? proof.EndMs > endMs
-            : _ends.Count < (proof.EndMs == LoginProof.NoEnd ? 2 * TokensMax : TokensMax);
+            : _ends.Count < (proof.EndMs == CredentialProof.NoEnd ? 2 * TokensMax : TokensMax);
         if (!isNews || HasEnded(proof, users, UnixMs())) return false;
-        Volatile.Write(ref _ends, _ends.SetItem((proof.Login, proof.Id), proof.EndMs));
+        Volatile.Write(ref _ends, _ends.SetItem((proof.LoginId, proof.Id), proof.EndMs));
         return true;
     }
 
     public void RemoveEnded(AccessState users)
     {
         long nowMs = UnixMs();
-        Volatile.Write(ref _ends, _ends.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.Login, proof.Id))));
+        Volatile.Write(ref _ends, _ends.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.LoginId, proof.Id))));
     }
 
     /// <summary>
     /// Returns whether a proof has expired or its credentials no longer exist. A proof for credentials that are newer than the applied state is kept, because
     /// it may have arrived before their entry.
     /// </summary>
-    private static bool HasEnded(in LoginProof proof, AccessState users, long nowMs) =>
-        proof.EndMs <= nowMs || (proof.Login <= users.Revision && users.FindLogin(proof.Login) is null);
+    private static bool HasEnded(in CredentialProof proof, AccessState users, long nowMs) =>
+        proof.EndMs <= nowMs || (proof.LoginId <= users.Revision && users.FindUserByLoginId(proof.LoginId) is null);
 
-    private long EndOf(in LoginProof token) => Volatile.Read(ref _ends).TryGetValue((token.Login, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
+    private long EndOf(in CredentialProof token) => Volatile.Read(ref _ends).TryGetValue((token.LoginId, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
 }

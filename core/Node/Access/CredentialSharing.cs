@@ -24,7 +24,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     /// </summary>
     private static readonly TimeSpan RepeatIntervalMin = TimeSpan.FromSeconds(5);
 
-    private readonly List<LoginProof> _news = [];
+    private readonly List<CredentialProof> _news = [];
 
     /// <summary>The peers that have been sent every proof except the new ones.</summary>
     private readonly HashSet<NodeId> _told = [];
@@ -33,7 +33,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     public CredentialCache Proofs { get; } = new();
 
     /// <summary>Adds a proof after this node has verified a password, or seen a token in use. Returns false if the proof adds nothing.</summary>
-    public bool Add(in LoginProof proof)
+    public bool Add(in CredentialProof proof)
     {
         bool isNews = Proofs.TryAdd(proof, access.State);
         if (isNews) _news.Add(proof);
@@ -46,7 +46,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     public void OnNotice(NodeId from, ReadOnlySpan<byte> proofs)
     {
         if (!raft.Membership.IsMember(from)) return;
-        for (int at = 0; at < proofs.Length; at += LoginProof.Bytes) _ = Proofs.TryAdd(LoginProof.Read(proofs[at..]), access.State);
+        for (int at = 0; at < proofs.Length; at += CredentialProof.Bytes) _ = Proofs.TryAdd(CredentialProof.Read(proofs[at..]), access.State);
     }
 
     /// <summary>Sends proofs to peers. Call it at the end of each pass. Heartbeats cause enough passes, so it needs no deadline of its own.</summary>
@@ -70,17 +70,17 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
         {
             if (member.Id == raft.Id || member.IsWitness) continue;
             if (!network.IsConnected(member.Id)) _told.Remove(member.Id);
-            else if (_told.Add(member.Id)) Send(member.Id, Proofs.All.OrderBy(static proof => (proof.Login, proof.Id)));
+            else if (_told.Add(member.Id)) Send(member.Id, Proofs.All.OrderBy(static proof => (proof.LoginId, proof.Id)));
             else if (_news.Count > 0) Send(member.Id, _news);
         }
     }
 
-    private void Send(NodeId to, IEnumerable<LoginProof> proofs)
+    private void Send(NodeId to, IEnumerable<CredentialProof> proofs)
     {
-        foreach (LoginProof[] part in proofs.Chunk(ProofsPerNoticeMax))
+        foreach (CredentialProof[] part in proofs.Chunk(ProofsPerNoticeMax))
         {
-            byte[] bytes = new byte[part.Length * LoginProof.Bytes];
-            for (int i = 0; i < part.Length; i++) part[i].Write(bytes.AsSpan(i * LoginProof.Bytes));
+            byte[] bytes = new byte[part.Length * CredentialProof.Bytes];
+            for (int i = 0; i < part.Length; i++) part[i].Write(bytes.AsSpan(i * CredentialProof.Bytes));
             sender.Send(to, default(LoginNotice), new Attachment(bytes));
         }
     }

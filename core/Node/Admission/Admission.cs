@@ -32,16 +32,16 @@ internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark 
     /// </summary>
     public bool IsUnconfirmed { get; init; }
 
-    /// <param name="rights">The current users and permissions.</param>
+    /// <param name="accessState">The current users and permissions.</param>
     /// <param name="caller">The sender of the request.</param>
     /// <param name="request">The request to authorize.</param>
     /// <param name="response">The result of a query, once it is available.</param>
-    public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreResponse? response = null)
+    public static Admission Of(AccessState accessState, ICaller caller, in StoreRequest request, StoreResponse? response = null)
     {
-        if (!rights.IsEnabled) return default;
-        CallerMark mark = caller.MarkIn(rights);
-        if (request.Query is StoreQuery.Users users) return new((response?.Access ?? rights.ViewOf(mark, users)).Authorize(users), mark);
-        if (rights.PermissionsOf(mark) is not { } given) return new(AccessCheckResult.Unauthenticated, mark);
+        if (!accessState.IsEnabled) return default;
+        CallerMark mark = caller.MarkIn(accessState);
+        if (request.Query is StoreQuery.Users users) return new((response?.Access ?? accessState.ViewOf(mark, users)).Authorize(users), mark);
+        if (accessState.PermissionsOf(mark) is not { } given) return new(AccessCheckResult.Unauthenticated, mark);
         bool isAllowed = request.Kind switch
         {
             StoreRequestKind.OfUser => true,

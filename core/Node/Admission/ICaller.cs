@@ -7,5 +7,5 @@ namespace DEngine.Core.Service;
 internal interface ICaller
 {
     /// <summary>Returns the caller's mark, or <c>default</c> if the caller has no valid credentials in the given user data.</summary>
-    CallerMark MarkIn(AccessState rights);
+    CallerMark MarkIn(AccessState accessState);
 }

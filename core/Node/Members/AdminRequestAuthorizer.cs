@@ -30,11 +30,11 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
     {
         // A new leader may not have applied a permission change that the previous leader acknowledged.
         if (applier.Applied.Term != raft.Term) return OrderStatus.Busy;
-        AccessState rights = applier.Access.Published;
-        if (!rights.IsEnabled) return null;
+        AccessState accessState = applier.Access.Published;
+        if (!accessState.IsEnabled) return null;
 
         // Release 0.2 only states that it has checked the caller. A newer release names the caller once it has learned that this node's release is as new.
         if (request.Caller == default) return raft.KnowsCallers(from) ? OrderStatus.Busy : null;
-        return rights.PermissionsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
+        return accessState.PermissionsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
     }
 }

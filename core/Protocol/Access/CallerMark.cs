@@ -24,8 +24,8 @@ internal enum CallerKind : byte
 /// payload of an entry that opens a user's session.
 /// </summary>
 /// <param name="Kind">The kind of caller.</param>
-/// <param name="Login">For a user, the login ID: the index of the entry that created the user or last set its password. Otherwise, 0.</param>
-internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
+/// <param name="LoginId">For a user, the login ID: the index of the entry that created the user or last set its password. Otherwise, 0.</param>
+internal readonly record struct CallerMark(CallerKind Kind, long LoginId = 0)
 {
     public const int Size = 2 + sizeof(long);
 
@@ -50,7 +50,7 @@ internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
         var marked = new CommandBuffer(Size + command.Length);
         Span<byte> bytes = marked.Span;
         (bytes[0], bytes[1]) = (First, (byte)Kind);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[2..], Login);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[2..], LoginId);
         command.CopyTo(bytes[Size..]);
         return marked;
     }

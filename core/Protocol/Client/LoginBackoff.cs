@@ -4,7 +4,7 @@ namespace DEngine.Protocol.Client;
 /// Decides when a client may retry a failed authentication. The delay doubles with each rejection, because a node of release 0.2.0 counts every retry against
 /// the client's address, and forgives only one every 5 s. Use it from one thread at a time.
 /// </summary>
-internal sealed class LoginBackoff
+internal sealed class AuthenticationBackoff
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1), PauseMax = TimeSpan.FromSeconds(16);
 

@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Sent by one member that stores data to another, to share the attached <see cref="LoginProof"/>s. Used from feature level 0.3 on. It belongs to no term, and
+/// Sent by one member that stores data to another, to share the attached <see cref="CredentialProof"/>s. Used from feature level 0.3 on. It belongs to no term, and
 /// has no response.
 /// </summary>
 internal readonly record struct LoginNotice : IPeerMessage<LoginNotice>
@@ -17,7 +17,7 @@ internal readonly record struct LoginNotice : IPeerMessage<LoginNotice>
     public static LoginNotice Read(ref BodyReader body)
     {
         int bytes = body.Attachment();
-        body.Require(bytes % LoginProof.Bytes == 0);
+        body.Require(bytes % CredentialProof.Bytes == 0);
         return default;
     }
 

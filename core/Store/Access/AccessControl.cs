@@ -68,7 +68,7 @@ internal sealed class AccessControl(IStore? store)
         // A leader of release 0.3 accepts such an entry, and its replicas pass it to the store, which rejects it as invalid.
         if (Level < FeatureLevel.Fourth && AccessCommand.IsOfService(command)) return false;
         if (AccessCommand.TryRead(command) is not { } change) return false;
-        string? user = State.FindLogin(caller.Login)?.Name;
+        string? user = State.FindUserByLoginId(caller.LoginId)?.Name;
         State = State.After(change, index, out AccessStatus status);
         new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, index, StoreRevision: 0, [(long)status]).Write(new FieldWriter(reply));
         OnChange?.Invoke(new AccessChange(index, caller.Kind, user, change, status));
@@ -76,7 +76,7 @@ internal sealed class AccessControl(IStore? store)
     }
 
     /// <summary>Returns the name of the user in a command's caller mark, according to the applied state, or null if there is no such user.</summary>
-    public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login is not 0 and var login ? State.FindLogin(login)?.Name : null;
+    public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).LoginId is not 0 and var loginId ? State.FindUserByLoginId(loginId)?.Name : null;
 
     /// <summary>Returns true if the applied permissions allow a caller to run a command.</summary>
     public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessCheckResult.Allowed;
@@ -93,14 +93,14 @@ internal sealed class AccessControl(IStore? store)
     private AccessCheckResult Judge(CallerMark caller, ReadOnlySpan<byte> command)
     {
         if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessCheckResult.Allowed;
-        if (State.PermissionsOf(caller) is not { } rights) return AccessCheckResult.Unauthenticated;
+        if (State.PermissionsOf(caller) is not { } permissions) return AccessCheckResult.Unauthenticated;
 
         // Not even root may fire a timer, or send a command that the service does not expose.
         if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessCheckResult.Denied;
 
         // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
-        if (Level < FeatureLevel.Fifth && !rights.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
+        if (Level < FeatureLevel.Fifth && !permissions.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
             return AccessCheckResult.Denied;
-        return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
+        return permissions.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
     }
 }

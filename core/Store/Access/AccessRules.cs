@@ -37,7 +37,7 @@ internal static class AccessRules
         {
             AccessAction.AddUser => tables.With(new Account(command.User, index, command.Password, [])),
             AccessAction.DeleteUser => tables.Without(user),
-            AccessAction.ChangePassword => tables.With(user with { Login = index, Password = command.Password }),
+            AccessAction.ChangePassword => tables.With(user with { LoginId = index, Password = command.Password }),
             AccessAction.GrantRole => tables.With(user with { Roles = [.. user.Without(command.Role).Roles.Append(command.Role).Order(StringComparer.Ordinal)] }),
             AccessAction.RevokeRole => tables.With(user.Without(command.Role)),
             AccessAction.AddRole => tables.With(new StoreRole(command.Role, [])),

@@ -61,7 +61,7 @@ internal sealed class AccessState
         AccessTables tables = fields.Roles().Aggregate(AccessTables.Empty, static (tables, role) => tables.With(role));
         foreach (Account user in users)
         {
-            fields.Require(user.Login <= revision && tables.FindLogin(user.Login) is null && Array.TrueForAll(user.Roles, tables.MayGrant));
+            fields.Require(user.LoginId <= revision && tables.FindUserByLoginId(user.LoginId) is null && Array.TrueForAll(user.Roles, tables.MayGrant));
             if (fields.IsValid) tables = tables.With(user);
         }
 
@@ -97,11 +97,11 @@ internal sealed class AccessState
     public Account? FindUser(string name) => _tables.FindUser(name);
 
     /// <summary>Returns the user with the given login ID, or null if that user has been deleted or has changed its password.</summary>
-    public Account? FindLogin(long login) => _tables.FindLogin(login);
+    public Account? FindUserByLoginId(long loginId) => _tables.FindUserByLoginId(loginId);
 
     /// <summary>Returns a caller's permissions, or null if authentication is required and the caller has no valid credentials.</summary>
     public UserPermissions? PermissionsOf(CallerMark caller) =>
-        !IsEnabled || caller.Kind == CallerKind.Trusted ? UserPermissions.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.PermissionsOf(caller.Login);
+        !IsEnabled || caller.Kind == CallerKind.Trusted ? UserPermissions.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.PermissionsOf(caller.LoginId);
 
     /// <param name="caller">The caller that requests the view.</param>
     /// <param name="query">The query that limits root's view to the users and roles that it asks about, or null to include all of them.</param>
@@ -115,8 +115,8 @@ internal sealed class AccessState
 
     private AccessView FullViewOf(CallerMark caller, StoreQuery.Users? query)
     {
-        if (PermissionsOf(caller) is not { } rights) return View([], [], AccessCheckResult.Unauthenticated);
-        if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessCheckResult.Denied);
+        if (PermissionsOf(caller) is not { } permissions) return View([], [], AccessCheckResult.Unauthenticated);
+        if (!permissions.IsRoot && FindUserByLoginId(caller.LoginId) is { } own) return View([own], _tables.RolesOf(own), AccessCheckResult.Denied);
         return query?.Question switch
         {
             AccessQueryKind.AuthStatus => View([], [], AccessCheckResult.Allowed),

@@ -31,7 +31,7 @@ internal sealed record AccessTables
     /// <summary>The sum of the digests of all users and roles.</summary>
     public ulong Digest { get; private init; }
 
-    private ImmutableDictionary<long, Login> Logins { get; init; } = ImmutableDictionary<long, Login>.Empty;
+    private ImmutableDictionary<long, UserEntry> UsersByLoginId { get; init; } = ImmutableDictionary<long, UserEntry>.Empty;
 
     private ImmutableSortedSet<(string Role, string User)> Grants { get; init; } = ImmutableSortedSet.Create<(string Role, string User)>(GrantOrder);
 
@@ -45,7 +45,7 @@ internal sealed record AccessTables
 
     public StoreRole? FindRole(string name) => Roles.TryGetValue(name, out StoreRole? role) ? role : null;
 
-    public Account? FindLogin(long login) => Logins.TryGetValue(login, out Login? found) ? found.User : null;
+    public Account? FindUserByLoginId(long loginId) => UsersByLoginId.TryGetValue(loginId, out UserEntry? found) ? found.User : null;
 
     public bool MayGrant(string role) => role == AccessFields.Root || Roles.ContainsKey(role);
 
@@ -55,26 +55,26 @@ internal sealed record AccessTables
     /// Returns the permissions of the user with the given login ID, or null if there is no such user. The result is cached until the user or any role changes.
     /// Threads that race compute equal results.
     /// </summary>
-    public UserPermissions? PermissionsOf(long login)
+    public UserPermissions? PermissionsOf(long loginId)
     {
-        if (!Logins.TryGetValue(login, out Login? found)) return null;
-        if (found.Known is { } known && known.RolesVersion == RolesVersion) return known.Rights;
-        var rights = new UserPermissions(found.User.Has(AccessFields.Root), [.. RolesOf(found.User)]);
-        found.Known = new KnownRights(rights, RolesVersion);
-        return rights;
+        if (!UsersByLoginId.TryGetValue(loginId, out UserEntry? found)) return null;
+        if (found.Known is { } known && known.RolesVersion == RolesVersion) return known.Permissions;
+        var permissions = new UserPermissions(found.User.Has(AccessFields.Root), [.. RolesOf(found.User)]);
+        found.Known = new CachedPermissions(permissions, RolesVersion);
+        return permissions;
     }
 
     /// <summary>Adds a user, or replaces the user with the same name.</summary>
     public AccessTables With(Account user)
     {
         AccessTables others = FindUser(user.Name) is { } old ? Without(old) : this;
-        Invariant.Holds(others.FindLogin(user.Login) is null, "a login ID belongs to only one user", user.Login, user.Name);
+        Invariant.Holds(others.FindUserByLoginId(user.LoginId) is null, "a login ID belongs to only one user", user.LoginId, user.Name);
         Invariant.Holds(Array.TrueForAll(user.Roles, MayGrant), "a user has only roles that exist", user.Name, user.Roles.Length);
         (int bytes, ulong digest) = Measure(user);
         return others with
         {
             Users = others.Users.Add(user.Name, user),
-            Logins = others.Logins.Add(user.Login, new Login(user)),
+            UsersByLoginId = others.UsersByLoginId.Add(user.LoginId, new UserEntry(user)),
             Grants = others.Grants.Union(GrantsOf(user)),
             ItemBytes = others.ItemBytes + bytes,
             Digest = others.Digest + digest,
@@ -83,12 +83,12 @@ internal sealed record AccessTables
 
     public AccessTables Without(Account user)
     {
-        Invariant.Holds(ReferenceEquals(FindLogin(user.Login), user), "a removed user owns its login ID", user.Login, user.Name);
+        Invariant.Holds(ReferenceEquals(FindUserByLoginId(user.LoginId), user), "a removed user owns its login ID", user.LoginId, user.Name);
         (int bytes, ulong digest) = Measure(user);
         return this with
         {
             Users = Users.Remove(user.Name),
-            Logins = Logins.Remove(user.Login),
+            UsersByLoginId = UsersByLoginId.Remove(user.LoginId),
             Grants = Grants.Except(GrantsOf(user)),
             ItemBytes = ItemBytes - bytes,
             Digest = Digest - digest,
@@ -131,12 +131,12 @@ internal sealed record AccessTables
         return (bytes.WrittenCount, hash.Value());
     }
 
-    private sealed record KnownRights(UserPermissions Rights, object RolesVersion);
+    private sealed record CachedPermissions(UserPermissions Permissions, object RolesVersion);
 
-    private sealed class Login(Account user)
+    private sealed class UserEntry(Account user)
     {
         public Account User => user;
 
-        public KnownRights? Known { get; set; }
+        public CachedPermissions? Known { get; set; }
     }
 }

@@ -5,13 +5,13 @@ namespace DEngine.Core.StateMachine.Access;
 
 /// <summary>A user.</summary>
 /// <param name="Name">The user's unique name.</param>
-/// <param name="Login">
+/// <param name="LoginId">
 /// The login ID: the index of the entry that created the user or last set its password. Tokens, sessions and commands identify the user by this number, and
 /// become invalid when it changes.
 /// </param>
 /// <param name="Password">The password hash, or null if the user can authenticate only with a certificate.</param>
 /// <param name="Roles">The names of the user's roles, in ordinal order.</param>
-internal sealed record Account(string Name, long Login, PasswordHash? Password, string[] Roles)
+internal sealed record Account(string Name, long LoginId, PasswordHash? Password, string[] Roles)
 {
     public static Account Read(FieldReader fields)
     {
@@ -22,7 +22,7 @@ internal sealed record Account(string Name, long Login, PasswordHash? Password, 
 
     public void Write(FieldWriter fields)
     {
-        PasswordHash.Write(fields.Name(Name).Number(Login), Password);
+        PasswordHash.Write(fields.Name(Name).Number(LoginId), Password);
         fields.Names(Roles);
     }
 

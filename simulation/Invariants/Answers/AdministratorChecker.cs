@@ -25,7 +25,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     /// </summary>
     private readonly Dictionary<NodeIdentity, AuthRequirement> _remembered = [];
 
-    private bool WereLoginsTurnedOff => world.Branches.All.Any(static branch => branch.Access.WasEverDisabled);
+    private bool WasAuthenticationDisabled => world.Branches.All.Any(static branch => branch.Access.WasEverDisabled);
 
     public AuthRequirement RememberedBy(NodeIdentity directory) => _remembered.GetValueOrDefault(directory);
 
@@ -39,14 +39,14 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.HasForeignDirectory) continue;
-            if (node.Node!.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
+            if (node.Node!.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } permissions) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {
-                if (Admission.Of(rights, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
-                if (branch.At(index).IsAdministrator(mark.Login) && user != AccessFields.Root) continue;
-                if (!branch.At(index).IsAdministrator(mark.Login)) world.Contents.Add(Quantity.FormerAdministrators);
+                if (Admission.Of(permissions, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
+                if (branch.At(index).IsAdministrator(mark.LoginId) && user != AccessFields.Root) continue;
+                if (!branch.At(index).IsAdministrator(mark.LoginId)) world.Contents.Add(Quantity.FormerAdministrators);
                 TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 4;
-                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.Login, branch, index));
+                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.LoginId, branch, index));
             }
         }
     }
@@ -61,10 +61,10 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
             _open.RemoveAt(i);
         }
 
-        if (!isPass || node.Node is not { Raft: var raft } running || (raft.Logins == default && _remembered.Count == 0)) return;
+        if (!isPass || node.Node is not { Raft: var raft } running || (raft.AuthRequirement == default && _remembered.Count == 0)) return;
         AuthRequirement before = RememberedBy(raft.Identity);
-        _remembered[raft.Identity] = raft.Logins;
-        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.HasForeignDirectory && !WereLoginsTurnedOff)
+        _remembered[raft.Identity] = raft.AuthRequirement;
+        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.HasForeignDirectory && !WasAuthenticationDisabled)
             throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");
     }
 
@@ -72,7 +72,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     /// Returns a description of the failure if authentication should be enabled again but is not, or an empty string. Call it after the faults have ended.
     /// </summary>
     public string FindOpen() =>
-        !world.States.Access.IsEnabled && !WereLoginsTurnedOff && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.Logins.IsRequired
+        !world.States.Access.IsEnabled && !WasAuthenticationDisabled && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.AuthRequirement.IsRequired
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"
             : "";
 
@@ -81,12 +81,12 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (given.Branch != world.States || status is not (OrderStatus.Done or OrderStatus.Unauthenticated or OrderStatus.Denied)) return;
         for (long index = given.Index; index <= given.Branch.LastIndex; index++)
         {
-            if (given.Branch.At(index).IsAdministrator(given.Login) == (status == OrderStatus.Done)) return;
+            if (given.Branch.At(index).IsAdministrator(given.CredentialId) == (status == OrderStatus.Done)) return;
         }
 
         throw new ViolationException(
             $"AUTH an admin request of {given.User}, submitted after entry {given.Index} was acknowledged, gets the response {status}; the model disagrees");
     }
 
-    private sealed record Given(PendingOrder Pending, string User, long Login, CommittedStates Branch, long Index);
+    private sealed record Given(PendingOrder Pending, string User, long CredentialId, CommittedStates Branch, long Index);
 }

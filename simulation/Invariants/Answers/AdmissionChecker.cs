@@ -17,7 +17,7 @@ internal static class AdmissionChecker
     private static readonly ServiceAccess[] Kinds = [ServiceAccess.Commands, ServiceAccess.Queries, ServiceAccess.Events, ServiceAccess.Inspect];
 
     /// <summary>Compares the engine's decisions with the model's. Call it after each change of users or roles.</summary>
-    public static void Judge(AccessState rights, AccessModel model)
+    public static void Judge(AccessState permissions, AccessModel model)
     {
         foreach (string user in Callers)
         {
@@ -41,10 +41,10 @@ internal static class AdmissionChecker
             void Compare(in StoreRequest request, bool isAllowed)
             {
                 AccessCheckResult expected = !model.IsEnabled ? AccessCheckResult.Allowed
-                    : !model.Logins.ContainsKey(user) ? AccessCheckResult.Unauthenticated
+                    : !model.CredentialIds.ContainsKey(user) ? AccessCheckResult.Unauthenticated
                     : isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
-                if (Admission.Of(rights, new NamedCaller(user), request).Verdict is var verdict && verdict != expected)
-                    throw new ViolationException($"AUTH at index {rights.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
+                if (Admission.Of(permissions, new NamedCaller(user), request).Verdict is var verdict && verdict != expected)
+                    throw new ViolationException($"AUTH at index {permissions.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
             }
         }
     }
@@ -53,5 +53,5 @@ internal static class AdmissionChecker
 /// <summary>A caller that is identified by name, as a certificate identifies it.</summary>
 internal sealed class NamedCaller(string name) : ICaller
 {
-    public CallerMark MarkIn(AccessState rights) => rights.FindUser(name) is { } user ? new(CallerKind.User, user.Login) : default;
+    public CallerMark MarkIn(AccessState accessState) => accessState.FindUser(name) is { } user ? new(CallerKind.User, user.LoginId) : default;
 }

@@ -28,7 +28,7 @@ internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, in
     /// <inheritdoc cref="AccessModel.Caller"/>
     public string? Caller { get; init; }
 
-    public bool IsAdministrator(long login) => Administrators?.Contains(login) ?? true;
+    public bool IsAdministrator(long credentialId) => Administrators?.Contains(credentialId) ?? true;
 
     public static ModelRecord? Of(KeyValueRecord? record) => record is null
         ? null

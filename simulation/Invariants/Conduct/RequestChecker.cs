@@ -44,7 +44,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
 
         // The free space in a memory budget, and the user that credentials belong to, cannot be determined until the entries of earlier terms are applied.
-        bool needsState = options.Memory is not null || _raft.Logins.IsRequired;
+        bool needsState = options.Memory is not null || _raft.AuthRequirement.IsRequired;
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
         // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.

@@ -92,7 +92,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         int told = Running.Raft.Effects.Events.Count;
-        if (sent.Sender.Stamp.AuthenticationRule != default && _greeted.Add((from, sent.Sender.Stamp.Incarnation))) Running.Logins.OnHandshake(sent.Sender.Stamp);
+        if (sent.Sender.Stamp.AuthenticationRule != default && _greeted.Add((from, sent.Sender.Stamp.Incarnation))) Running.Authentication.OnHandshake(sent.Sender.Stamp);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.IncarnationAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);

@@ -74,7 +74,7 @@ public static class DirectoryIdentity
 
         disk.SyncDirectory();
         bool isRepaired = found is { IsDamaged: true, Record: not null };
-        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs) { Logins = next.Logins };
+        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs) { AuthRequirement = next.AuthRequirement };
     }
 
     /// <summary>
@@ -96,10 +96,10 @@ public static class DirectoryIdentity
 
     /// <summary>Durably stores what the node knows about authentication, for its next startup.</summary>
     /// <exception cref="IOException">The device failed.</exception>
-    internal static void Remember(IDisk disk, AuthRequirement logins)
+    internal static void Remember(IDisk disk, AuthRequirement authRequirement)
     {
         Found found = Read(disk, FileName, hasLog: true);
-        if (found.Record is { } record && record.Logins != logins) Overwrite(disk, record with { Logins = logins }, found.Copy);
+        if (found.Record is { } record && record.AuthRequirement != authRequirement) Overwrite(disk, record with { AuthRequirement = authRequirement }, found.Copy);
     }
 
     /// <summary>

@@ -36,10 +36,10 @@ internal readonly record struct IdentityRecord(
     private const int ChecksumOffset = Bytes - sizeof(uint);
     private const int InLogOffset = ChecksumOffset - sizeof(uint);
     private const int ProtectsOffset = InLogOffset - sizeof(uint);
-    private const int LoginsOffset = ProtectsOffset - AuthRequirement.Bytes;
+    private const int AuthRequirementOffset = ProtectsOffset - AuthRequirement.Bytes;
 
     /// <summary>What the node knows about authentication. An earlier version's record has zeros here, which carry no information.</summary>
-    public AuthRequirement Logins { get; init; }
+    public AuthRequirement AuthRequirement { get; init; }
 
     public void Write(Span<byte> target)
     {
@@ -54,8 +54,8 @@ internal readonly record struct IdentityRecord(
         Past.Write(target[PastOffset..]);
         BinaryPrimitives.WriteUInt32LittleEndian(target[InLogOffset..], InLog);
         BinaryPrimitives.WriteUInt32LittleEndian(target[ProtectsOffset..], ProtectsMs);
-        var logins = new BodyWriter(target[LoginsOffset..ProtectsOffset]);
-        Logins.Write(ref logins);
+        var authRequirement = new BodyWriter(target[AuthRequirementOffset..ProtectsOffset]);
+        AuthRequirement.Write(ref authRequirement);
         BinaryPrimitives.WriteUInt32LittleEndian(target[ChecksumOffset..], Crc32C.Compute(target[..ChecksumOffset]));
     }
 
@@ -74,7 +74,7 @@ internal readonly record struct IdentityRecord(
         uint inLog = BinaryPrimitives.ReadUInt32LittleEndian(bytes[InLogOffset..]);
         uint protects = BinaryPrimitives.ReadUInt32LittleEndian(bytes[ProtectsOffset..]);
         var identity = new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[DirectoryOffset..]));
-        var logins = new BodyReader(bytes[LoginsOffset..ProtectsOffset]);
-        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects) { Logins = AuthRequirement.Read(ref logins) };
+        var authRequirement = new BodyReader(bytes[AuthRequirementOffset..ProtectsOffset]);
+        return new IdentityRecord(owner, identity, incarnation, past, inLog, protects) { AuthRequirement = AuthRequirement.Read(ref authRequirement) };
     }
 }

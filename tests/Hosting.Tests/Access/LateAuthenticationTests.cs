@@ -60,7 +60,7 @@ public sealed class LateAuthenticationTests
         await cluster.StopNodeAsync(2);
         Caller browser = Caller.From(SecuredCluster.Origin, certificateName: "browser");
 
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.Parts.Authentication.Access.DemandLoginAsync(browser, "/ui/state", default));
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.Parts.Authentication.Access.DemandAuthenticationAsync(browser, "/ui/state", default));
     }
 
     [Fact]

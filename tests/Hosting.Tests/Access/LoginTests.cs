@@ -6,7 +6,7 @@ using DEngine.Network.Access;
 namespace DEngine.Hosting.Tests.Access;
 
 /// <summary>Tests how callers authenticate, when their credentials stop working, and what the audit log records.</summary>
-public sealed class LoginTests
+public sealed class AuthenticationTests
 {
     [Fact]
     public async Task A_token_is_valid_at_every_node_until_its_password_changes()

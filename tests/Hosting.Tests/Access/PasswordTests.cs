@@ -85,7 +85,7 @@ public sealed class PasswordTests
         Account root = cluster.Any.Parts.Authentication.Access.State.FindUser("root")!;
 
         // Call the verifier directly to fix the order. Through an engine, the correct password could overtake the guesses.
-        var logins = new PasswordLogins(cluster.Any.Parts.Store.Service.Loop);
+        var logins = new PasswordAuthenticator(cluster.Any.Parts.Store.Service.Loop);
         foreach (int guess in Enumerable.Range(0, 100)) _ = logins.VerifyAsync(root, "root", $"guess {guess}", SecuredCluster.Origin, new CancellationToken(canceled: true));
 
         await Assert.ThrowsAsync<OverloadedException>(() => logins.VerifyAsync(root, "root", SecuredCluster.PasswordOf("root"), SecuredCluster.Origin, CancellationToken.None));

@@ -21,7 +21,7 @@ public sealed class RemoteHostTests : IDisposable
     public async Task Health_and_log_follow_the_cluster()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", Login(cluster, "app") + ",requestTimeout=1s"));
+        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", ConnectionStringFor(cluster, "app") + ",requestTimeout=1s"));
         await host.StartAsync();
         await UntilHealthAsync(host, HealthStatus.Healthy);
         await UntilLoggedAsync($"Connected to {cluster.EndpointOf(1)}");
@@ -38,7 +38,7 @@ public sealed class RemoteHostTests : IDisposable
     public async Task A_client_takes_a_new_password_or_user_from_the_configuration()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", Login(cluster, "app")));
+        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", ConnectionStringFor(cluster, "app")));
         var store = host.Services.GetRequiredService<IKeyValueClient>();
         await using KeyView<string> view = await store.OpenViewAsync("own/", entry => entry.ValueText);
         await store.PutAsync("own/a", "1");
@@ -52,7 +52,7 @@ public sealed class RemoteHostTests : IDisposable
         Assert.Equal("3", (await view.WaitForAsync(await store.PutAsync("own/a", "3")).AsTask().WaitAsync(EngineCluster.Patience))["a"]);
 
         await Assert.ThrowsAsync<PermissionDeniedException>(() => store.PutAsync("other", "1").AsTask());
-        Reload(host, Login(cluster, "root"));
+        Reload(host, ConnectionStringFor(cluster, "root"));
         await store.PutAsync("other", "1");
         Assert.DoesNotContain(_loggers.LinesOf("DEngine.Client"), line => line.Contains("Restart", StringComparison.Ordinal));
 
@@ -168,7 +168,7 @@ public sealed class RemoteHostTests : IDisposable
         Assert.Equal(cluster.EndpointOf(1), seen["db.client.connection.pending_requests"]["db.client.connection.pool.name"]);
     }
 
-    private static string Login(EngineCluster cluster, string user) => $"{cluster.EndpointOf(1)},requestTimeout=60s,user={user},password={SecuredCluster.PasswordOf(user)}";
+    private static string ConnectionStringFor(EngineCluster cluster, string user) => $"{cluster.EndpointOf(1)},requestTimeout=60s,user={user},password={SecuredCluster.PasswordOf(user)}";
 
     private static void Reload(IHost host, string connectionString)
     {

@@ -77,7 +77,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     public async Task A_long_command_authenticates_again_when_its_token_is_no_longer_valid()
     {
         Assert.True(NodeAddress.TryParse(node.Address, out NodeAddress address));
-        using ClusterClient client = new([address], TimeSpan.FromMinutes(1), _ => { }) { Login = new("app", SecuredNode.PasswordOf("app")) };
+        using ClusterClient client = new([address], TimeSpan.FromMinutes(1), _ => { }) { Credentials = new("app", SecuredNode.PasswordOf("app")) };
         Assert.Equal(200, (int)(await client.GetAsync("/cluster", CancellationToken.None)).Status);
         await node.Engine.Client.Auth.ChangePasswordAsync("app", SecuredNode.PasswordOf("app"));
         Assert.Equal(200, (int)(await client.GetAsync("/cluster", CancellationToken.None)).Status);

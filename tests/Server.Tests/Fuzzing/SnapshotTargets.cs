@@ -54,7 +54,7 @@ internal static class SnapshotTargets
     public static bool ReadUsers(byte[] input) => FuzzTarget.Passes<InvalidDataException>(() =>
     {
         AccessState state = AccessSection.Read(input, new SessionTable(new Core.StateMachine.Sessions.SessionOptions()));
-        if (state.FindUser(SampleState.User) is { } user) _ = state.PermissionsOf(new(Protocol.Access.CallerKind.User, user.Login));
+        if (state.FindUser(SampleState.User) is { } user) _ = state.PermissionsOf(new(Protocol.Access.CallerKind.User, user.LoginId));
     });
 
     public static IEnumerable<byte[]> BackupSamples()

@@ -73,7 +73,7 @@ internal static class StateTargets
     private static void ApplyAndReload(byte[] command, FeatureLevel? level = null)
     {
         Applier applier = SampleState.Create();
-        applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command, level);
+        applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.LoginId), command, level);
         applier.Send(CallerMark.Trusted, command, level);
 
         // A command for a state machine that is not registered halts it, and a node takes no snapshot until it has looked for its last state.

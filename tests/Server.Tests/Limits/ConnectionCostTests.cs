@@ -35,14 +35,14 @@ public sealed class ConnectionCostTests
     [Theory]
     [InlineData(true, Unknown, 600)]
     [InlineData(false, Unknown, 20_000)]
-    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresLogins, string path, int calls) => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresAuthentication, string path, int calls) => FaceCluster.RunAsync(1, null, async cluster =>
     {
-        if (requiresLogins) await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        if (requiresAuthentication) await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket flooding = await ConnectAsync(cluster);
 
         await SendUntilClosedAsync(flooding, Http2Calls(path, calls, endsHeaders: true));
 
-        await cluster.Connect(Face.Grpc, user: requiresLogins ? "root" : null).PutAsync("key", "served");
+        await cluster.Connect(Face.Grpc, user: requiresAuthentication ? "root" : null).PutAsync("key", "served");
     });
 
     [Fact]

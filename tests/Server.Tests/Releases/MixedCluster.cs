@@ -23,7 +23,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
     private readonly ConcurrentQueue<string> _acknowledged = new();
-    private string[] _login = [];
+    private string[] _credentials = [];
     private string? _token;
 
     public RealCluster Nodes { get; } = new($"{RealCluster.Quick}\n{Snapshots}\n{settings}");
@@ -53,14 +53,14 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         string? response = null;
         await RealCluster.UntilAsync(async () => (response = await AskAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
         _token = JsonDocument.Parse(response!).RootElement.GetProperty("token").GetString();
-        _login = ["--user", $"{user}:{password}"];
+        _credentials = ["--user", $"{user}:{password}"];
     }
 
     /// <summary>Retries a command until it succeeds, and returns its output.</summary>
     public async Task<string> RunAsync(params string[] arguments)
     {
         Session? last = null;
-        await Waiting.UntilAsync(async () => (last = await Nodes.Run([.. arguments, .. _login])).ExitCode == 0, () => $"{string.Join(' ', arguments)}: {last!.Error}");
+        await Waiting.UntilAsync(async () => (last = await Nodes.Run([.. arguments, .. _credentials])).ExitCode == 0, () => $"{string.Join(' ', arguments)}: {last!.Error}");
         return last!.Out;
     }
 
@@ -69,7 +69,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     {
         Session? last = null;
         await Waiting.UntilAsync(
-            async () => (last = await Nodes.Run([.. arguments, .. _login])).Out.Contains(text, StringComparison.Ordinal), () => last!.Error);
+            async () => (last = await Nodes.Run([.. arguments, .. _credentials])).Out.Contains(text, StringComparison.Ordinal), () => last!.Error);
         return last!;
     }
 

@@ -67,7 +67,7 @@ public sealed class RollingUpdateTests
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
         await cluster.Nodes.PutAsync("secret", "s");
-        await using (DEngineClient anyone = cluster.Connect()) await RequireLoginsAsync(anyone.Auth);
+        await using (DEngineClient anyone = cluster.Connect()) await RequireAuthenticationAsync(anyone.Auth);
         await cluster.LogInAsync("root", Password);
 
         await using DEngineClient root = cluster.Connect(user: "root", password: Password), worker = cluster.Connect(user: "worker", password: Password);
@@ -212,7 +212,7 @@ public sealed class RollingUpdateTests
         await cluster.UntilWrittenAsync();
     }
 
-    private static async Task RequireLoginsAsync(StoreAuth auth)
+    private static async Task RequireAuthenticationAsync(StoreAuth auth)
     {
         await auth.AddUserAsync("root", Password);
         await auth.GrantRoleAsync("root", "root");

@@ -18,8 +18,8 @@ public sealed class CredentialSharingTests
     public void A_password_is_known_everywhere_after_each_node_has_crashed_in_turn(string settings)
     {
         Stage stage = Secured(settings);
-        LoginProof password = ProofOf(stage, LoginProof.NoEnd);
-        stage.Node(2).SharedLogins.Add(password);
+        CredentialProof password = ProofOf(stage, CredentialProof.NoEnd);
+        stage.Node(2).CredentialSharing.Add(password);
 
         foreach (int node in (int[])[2, 1, 3])
         {
@@ -34,12 +34,12 @@ public sealed class CredentialSharingTests
     public void A_token_is_valid_at_every_node_for_its_lifetime_after_each_use_and_then_expires_permanently()
     {
         Stage stage = Secured();
-        LoginProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
+        CredentialProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
         foreach (long pauseMs in (long[])[500, 3900, 100, 100, 3999, 3999, 1])
         {
             Run(stage, Ms(pauseMs));
             Assert.All([1, 2, 3], number => Assert.True(ProofsAt(stage, number).IsValid(token, NowMs(stage))));
-            if (ProofsAt(stage, 2).RenewalOf(token, LifetimeMs) is { } renewal) stage.Node(2).SharedLogins.Add(renewal);
+            if (ProofsAt(stage, 2).RenewalOf(token, LifetimeMs) is { } renewal) stage.Node(2).CredentialSharing.Add(renewal);
         }
 
         Run(stage, Ms(LifetimeMs * 1.1));
@@ -51,7 +51,7 @@ public sealed class CredentialSharingTests
     public void Every_node_forgets_an_old_password()
     {
         Stage stage = Secured();
-        stage.Node(2).SharedLogins.Add(ProofOf(stage, LoginProof.NoEnd));
+        stage.Node(2).CredentialSharing.Add(ProofOf(stage, CredentialProof.NoEnd));
         Run(stage, Ms(100));
 
         Change(stage, [new(AccessAction.ChangePassword, AccessFields.Root)]);
@@ -66,8 +66,8 @@ public sealed class CredentialSharingTests
     public void Credentials_are_not_shared_with_a_witness_or_a_node_of_an_older_release(string settings, int node)
     {
         Stage stage = Secured(settings);
-        LoginProof password = ProofOf(stage, LoginProof.NoEnd);
-        stage.Node(2).SharedLogins.Add(password);
+        CredentialProof password = ProofOf(stage, CredentialProof.NoEnd);
+        stage.Node(2).CredentialSharing.Add(password);
         Run(stage, Ms(6000));
 
         Assert.True(ProofsAt(stage, 2).Knows(password));
@@ -78,11 +78,11 @@ public sealed class CredentialSharingTests
     public void Tokens_are_limited_and_leave_capacity_for_passwords()
     {
         Stage stage = Secured();
-        LoginProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
-        for (uint id = 0; id <= CredentialCache.TokensMax; id++) stage.Node(1).SharedLogins.Add(token with { Id = id });
+        CredentialProof token = ProofOf(stage, NowMs(stage) + LifetimeMs);
+        for (uint id = 0; id <= CredentialCache.TokensMax; id++) stage.Node(1).CredentialSharing.Add(token with { Id = id });
 
         Assert.Equal(CredentialCache.TokensMax, ProofsAt(stage, 1).Count);
-        Assert.True(stage.Node(1).SharedLogins.Add(token with { Id = UInt128.MaxValue, EndMs = LoginProof.NoEnd }));
+        Assert.True(stage.Node(1).CredentialSharing.Add(token with { Id = UInt128.MaxValue, EndMs = CredentialProof.NoEnd }));
     }
 
     private static Stage Secured(string settings = "")
@@ -109,7 +109,7 @@ public sealed class CredentialSharingTests
 
     private static long NowMs(Stage stage) => (long)stage.World.Queue.Now.TotalMilliseconds;
 
-    private static CredentialCache ProofsAt(Stage stage, int number) => stage.Node(number).SharedLogins.Proofs;
+    private static CredentialCache ProofsAt(Stage stage, int number) => stage.Node(number).CredentialSharing.Proofs;
 
-    private static LoginProof ProofOf(Stage stage, long endMs) => new(stage.Node(1).Access.State.FindUser(AccessFields.Root)!.Login, Id: 7, endMs);
+    private static CredentialProof ProofOf(Stage stage, long endMs) => new(stage.Node(1).Access.State.FindUser(AccessFields.Root)!.LoginId, Id: 7, endMs);
 }

@@ -20,7 +20,7 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     public NodeStore Keys => Parts.Store;
 
-    public NodeAuthentication Logins => Parts.Authentication;
+    public NodeAuthentication Authentication => Parts.Authentication;
 
     public MembershipAdmin Members => Parts.Members;
 

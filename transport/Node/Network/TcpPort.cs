@@ -105,7 +105,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>The owner and the address of each of the <see cref="ClientConnections"/>.</summary>
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
-        _places.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static login => (login.Owner, login.Origin));
+        _places.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static authentication => (authentication.Owner, authentication.Origin));
 
     /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> also accepts IPv4, even on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
@@ -373,17 +373,17 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
     {
-        ConnectionAuthentication? login = ConnectionAuthentication.Of(socket);
+        ConnectionAuthentication? authentication = ConnectionAuthentication.Of(socket);
         if (hello.Role == ConnectionRole.Client)
         {
             if (!isForClient && !TryStay(socket)) return false;
 
             // An older client can be rejected reliably only during the handshake.
-            if (certificateName is not null) login?.OnRequest(Caller.From(login.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
-            return login is not { IsRejected: true };
+            if (certificateName is not null) authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
+            return authentication is not { IsRejected: true };
         }
 
-        login?.MarkAuthenticated();
+        authentication?.MarkAuthenticated();
         if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
         else _places.OnNonMember(socket);
         return true;
@@ -404,7 +404,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 History = () => _identity.Directory.History,
                 ReportedHistory = serverHello.Directory.History,
                 CertificateName = certificateName,
-                Login = ConnectionAuthentication.Of(socket),
+                Authentication = ConnectionAuthentication.Of(socket),
             }.RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)

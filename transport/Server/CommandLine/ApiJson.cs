@@ -50,7 +50,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(MachineAdminRequest))]
 [JsonSerializable(typeof(MachineAdminResponseBody))]
 [JsonSerializable(typeof(ErrorResponseBody))]
-[JsonSerializable(typeof(Login))]
+[JsonSerializable(typeof(UserCredentials))]
 [JsonSerializable(typeof(LoginResponseBody))]
 [JsonSerializable(typeof(WriteRequest))]
 [JsonSerializable(typeof(DeleteRequest))]

@@ -41,7 +41,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
     private readonly Option<bool> _json = new("--json") { Description = "Print the response as one line of JSON" };
     private readonly TlsArguments _tls = new(terminal);
-    private readonly LoginArguments _login = new(terminal);
+    private readonly CredentialArguments _credentials = new(terminal);
 
     public void AddTo(Command command)
     {
@@ -59,15 +59,15 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         command.Add(_timeout);
         command.Add(_wait);
         command.Add(_json);
-        command.Add(_login.User);
-        command.Add(_login.PasswordFile);
+        command.Add(_credentials.User);
+        command.Add(_credentials.PasswordFile);
         _tls.AddTo(command, result => EndpointsOf(result).Text);
     }
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
-    /// <inheritdoc cref="LoginArguments.Read"/>
-    public Login? LoginOf(ParseResult parsed) => _login.Read(parsed);
+    /// <inheritdoc cref="CredentialArguments.Read"/>
+    public UserCredentials? CredentialsOf(ParseResult parsed) => _credentials.Read(parsed);
 
     public ClusterClient Open(ParseResult parsed)
     {
@@ -90,21 +90,21 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
     /// <exception cref="CommandFailedException">The credentials are incomplete.</exception>
     public DEngineClient Connect(ParseResult parsed, bool hasLimits = true)
     {
-        Login? login = LoginOf(parsed);
+        UserCredentials? credentials = CredentialsOf(parsed);
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
         DEngineClientOptions options = new()
         {
             Endpoints = [.. endpoints!.Select(endpoint => endpoint.ToString())],
             RequestTimeout = TimeoutOf(parsed),
             Certificates = _tls.Certificates,
-            User = login?.User,
-            Password = login?.Password,
+            User = credentials?.User,
+            Password = credentials?.Password,
         };
         try
         {
             return new DEngineClient(hasLimits ? options : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
         }
-        catch (ArgumentException e) when (login is not null)
+        catch (ArgumentException e) when (credentials is not null)
         {
             throw new CommandFailedException(ExitCode.UsageError, $"--user: {e.Message}");
         }

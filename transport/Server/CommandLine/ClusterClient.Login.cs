@@ -13,25 +13,25 @@ internal sealed partial class ClusterClient
     private bool _hasLoggedIn;
 
     /// <summary>The credentials, or null to send requests without a token.</summary>
-    public Login? Login { get; set; }
+    public UserCredentials? Credentials { get; set; }
 
     /// <inheritdoc cref="SendAsItIsAsync"/>
     private async Task<ClusterReply> SendAsync(
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
-        if (Login is not null && !_hasLoggedIn && await LogInAsync(Login, cancellationToken).ConfigureAwait(false) is { } rejection) return rejection;
+        if (Credentials is not null && !_hasLoggedIn && await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false) is { } rejection) return rejection;
 
         // A request that is rejected because of its token has had no effect.
         ClusterReply reply = await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
-        if (Login is null || reply.Status != HttpStatusCode.Unauthorized) return reply;
-        return await LogInAsync(Login, cancellationToken).ConfigureAwait(false)
+        if (Credentials is null || reply.Status != HttpStatusCode.Unauthorized) return reply;
+        return await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false)
             ?? await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>The error response, or null if authentication succeeded or is not required.</returns>
-    private async Task<ClusterReply?> LogInAsync(Login login, CancellationToken cancellationToken)
+    private async Task<ClusterReply?> LogInAsync(UserCredentials credentials, CancellationToken cancellationToken)
     {
-        byte[] json = JsonSerializer.SerializeToUtf8Bytes(login, ApiJson.Default.Login);
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJson.Default.Login);
         ClusterReply reply = await SendAsItIsAsync(HttpMethod.Post, LoginPath, json, mayRepeat: true, receive: null, cancellationToken).ConfigureAwait(false);
         (_hasLoggedIn, _token) = (true, reply.Status == HttpStatusCode.OK ? TokenIn(reply) : null);
 

@@ -60,7 +60,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         bool isDone = false;
         try
         {
-            cluster.Login = _options.LoginOf(parsed);
+            cluster.Credentials = _options.CredentialsOf(parsed);
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             isDone = reply.Status == HttpStatusCode.OK;
             if (!isDone)

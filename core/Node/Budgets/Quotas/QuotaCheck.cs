@@ -95,8 +95,8 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
         if (raft.Membership.Level >= FeatureLevel.Fifth)
         {
             // A caller's credentials are identified by the index of an entry, which the caller's node may have applied before this node has.
-            if (caller.Login > applier.AppliedIndex && caller.Login <= raft.Log.LastIndex) return Rejection.LeaderCatchingUp;
-            owner = applier.Access.State.FindLogin(caller.Login)?.Name ?? "";
+            if (caller.LoginId > applier.AppliedIndex && caller.LoginId <= raft.Log.LastIndex) return Rejection.LeaderCatchingUp;
+            owner = applier.Access.State.FindUserByLoginId(caller.LoginId)?.Name ?? "";
         }
 
         if (inFlight.Changing.Users.ContainsKey(owner)) return Undecided(owner);

@@ -188,9 +188,9 @@ public static class Handshake
         fields.UInt32(stamp.ProtectsMs);
 
         // Trailing fields that have their default values are omitted.
-        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasLogins = stamp.AuthenticationRule != default || hasFlags;
-        if (stamp.Address is not null || hasLogins) fields.Address(stamp.Address);
-        if (hasLogins) stamp.AuthenticationRule.Write(ref fields);
+        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasAuthRequirement = stamp.AuthenticationRule != default || hasFlags;
+        if (stamp.Address is not null || hasAuthRequirement) fields.Address(stamp.Address);
+        if (hasAuthRequirement) stamp.AuthenticationRule.Write(ref fields);
         if (hasFlags) fields.Boolean(stamp.TakesEndorsements);
         if (stamp.AppliesBatches) fields.Boolean(true);
     }

@@ -50,7 +50,7 @@ public sealed class CallerTests
         _cluster[2].IsCutOff = true;
         Apply([new(AccessAction.RevokeRole, "admin", "root")]);
         _cluster.Run(seconds: 5);
-        Assert.True(_cluster[2].Node.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true)?.PermissionsOf(admin)?.IsRoot);
+        Assert.True(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true)?.PermissionsOf(admin)?.IsRoot);
 
         PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
         _cluster[2].IsCutOff = false;
@@ -78,7 +78,7 @@ public sealed class CallerTests
     {
         int before = _cluster[1].Node.Sessions;
         Open(default);
-        Open(new CallerMark(CallerKind.SessionOwner, Login: 1 << 20).ToArray());
+        Open(new CallerMark(CallerKind.SessionOwner, LoginId: 1 << 20).ToArray());
         Assert.Equal(before, _cluster[1].Node.Sessions);
         Assert.DoesNotContain(CommandStatus.Applied, _cluster[2].Commands);
 
@@ -98,16 +98,16 @@ public sealed class CallerTests
     [Fact]
     public void A_node_that_has_not_caught_up_with_its_leader_decides_nothing_alone()
     {
-        Assert.Null(_cluster[2].Node.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false));
+        Assert.Null(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false));
 
         _cluster[2].IsCutOff = true;
         _cluster.Run(seconds: 5);
-        Assert.NotNull(_cluster[2].Node.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false)?.FindUser("admin"));
+        Assert.NotNull(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false)?.FindUser("admin"));
     }
 
     private void AddAdministrator() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
 
-    private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.Login);
+    private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.LoginId);
 
     private void Apply(AccessCommand[] commands)
     {

@@ -2,9 +2,9 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Core.Tests.Client;
 
-public sealed class LoginBackoffTests
+public sealed class AuthenticationBackoffTests
 {
-    private readonly LoginBackoff _backoff = new();
+    private readonly AuthenticationBackoff _backoff = new();
 
     [Fact]
     public void A_rejected_password_is_retried_with_backoff_and_never_given_up() => Assert.Equal([0, 1, 3, 7, 15, 31, 47], SecondsOfTries(_backoff.OnRejected, seconds: 60));

@@ -40,9 +40,9 @@ internal sealed record Sample(MessageKind Kind, Decoded Expected, Action<FrameBu
         new Decoded(m, RecordingHandler.Describe(entries)),
         b => MessageEncoder.Write(b, m, new(entries.AsSpan(0, firstPiece), entries.AsSpan(firstPiece))));
 
-    public static Sample Of(LoginProof proof)
+    public static Sample Of(CredentialProof proof)
     {
-        byte[] bytes = new byte[LoginProof.Bytes];
+        byte[] bytes = new byte[CredentialProof.Bytes];
         proof.Write(bytes);
         return Of(default(LoginNotice), bytes);
     }
@@ -220,7 +220,7 @@ internal static class SampleGenerators
         [MessageKind.LoginNotice] =
             from id in Id
             from index in Number
-            select Sample.Of(new LoginProof(index, id, index)),
+            select Sample.Of(new CredentialProof(index, id, index)),
         [MessageKind.ReadIndexRequest] =
             from id in Id
             from consistency in Gen.Elements(ReadConsistency.Linearizable, ReadConsistency.Lease)

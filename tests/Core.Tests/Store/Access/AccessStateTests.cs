@@ -45,7 +45,7 @@ public sealed class AccessStateTests
             Assert.NotEqual(state.DigestAt(FeatureLevel.Third), before.DigestAt(FeatureLevel.Third));
             Assert.Equal(XxHash3.HashToUInt64(state.Bytes.Span), state.DigestAt(FeatureLevel.Second));
             if (state.FindUser("a") is not { } user) continue;
-            var caller = new CallerMark(CallerKind.User, user.Login);
+            var caller = new CallerMark(CallerKind.User, user.LoginId);
             foreach (byte key in (byte[])[1, 2, 3]) Assert.Equal(loaded.PermissionsOf(caller)!.MayRead([key]), state.PermissionsOf(caller)!.MayRead([key]));
         }
     }

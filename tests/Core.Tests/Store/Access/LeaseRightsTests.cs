@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.StateMachine.Access;
 
 /// <summary>A user may use a lease if it may write all keys of that lease.</summary>
-public sealed class LeaseRightsTests
+public sealed class LeasePermissionTests
 {
     private const long Id = 7;
 
@@ -63,10 +63,10 @@ public sealed class LeaseRightsTests
     private static int Comparisons(StoreCommand command, int keys)
     {
         using CountedBytes start = new("services/"u8.ToArray());
-        UserPermissions rights = Writer([KeyRange.Prefix("locks/"), KeyRange.Between((ReadOnlyMemory<byte>)start.Memory, "services0"u8.ToArray())]);
+        UserPermissions permissions = Writer([KeyRange.Prefix("locks/"), KeyRange.Between((ReadOnlyMemory<byte>)start.Memory, "services0"u8.ToArray())]);
         LeaseTable leases = LeaseOf(Enumerable.Range(0, keys).Select(static i => $"services/{i}").Append("locks/mine").Select(Encoding.UTF8.GetBytes));
         int before = start.Looks;
-        Assert.True(rights.MayRun(command.Encode().Span, leases));
+        Assert.True(permissions.MayRun(command.Encode().Span, leases));
         Assert.True(start.Looks > before);
         return start.Looks - before;
     }

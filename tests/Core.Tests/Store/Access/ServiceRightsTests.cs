@@ -17,7 +17,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Tests.StateMachine.Access;
 
 /// <summary>Replicas apply one log with authentication enabled. The user ada has the role "guest", which initially has no permissions.</summary>
-public sealed class ServiceRightsTests
+public sealed class ServiceAuthorizationTests
 {
     private const string Book = "book", Guest = "guest", Denied = nameof(AccessCheckResult.Denied);
 
@@ -25,17 +25,17 @@ public sealed class ServiceRightsTests
     private readonly CallerMark _ada, _root;
     private FeatureLevel _level = FeatureLevel.Third;
 
-    public ServiceRightsTests()
+    public ServiceAuthorizationTests()
     {
         AccessCommand[] setup = [.. RootAccount.Requiring, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest)];
         foreach (AccessCommand command in setup) Assert.Equal(AccessStatus.Ok, Change(command));
-        (_ada, _root) = (new(CallerKind.User, State.FindUser("ada")!.Login), new(CallerKind.User, State.FindUser("root")!.Login));
+        (_ada, _root) = (new(CallerKind.User, State.FindUser("ada")!.LoginId), new(CallerKind.User, State.FindUser("root")!.LoginId));
         _level = FeatureLevel.Fourth;
     }
 
     private AccessState State => _replicas[0].Applier.Access.State;
 
-    private UserPermissions AdasRights => State.PermissionsOf(_ada)!;
+    private UserPermissions AdasPermissions => State.PermissionsOf(_ada)!;
 
     [Fact]
     public void A_command_knows_the_name_of_its_caller()
@@ -92,12 +92,12 @@ public sealed class ServiceRightsTests
         var onAllKeys = new AccessCommand(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.All, Access = KeyAccess.ReadWrite };
         Change(onAllKeys);
         Assert.Equal(Denied, Call(_ada));
-        Assert.All(Enum.GetValues<ServiceAccess>(), access => Assert.False(AdasRights.MayUse(Book, access, "")));
+        Assert.All(Enum.GetValues<ServiceAccess>(), access => Assert.False(AdasPermissions.MayUse(Book, access, "")));
 
         Grant(ServiceAccess.All);
-        Assert.True(AdasRights.MayRead(KeyRange.All));
+        Assert.True(AdasPermissions.MayRead(KeyRange.All));
         Change(onAllKeys with { Action = AccessAction.RevokePermission });
-        Assert.False(AdasRights.MayRead("book"u8));
+        Assert.False(AdasPermissions.MayRead("book"u8));
         Assert.Equal("ada", Call(_ada));
     }
 
@@ -106,8 +106,8 @@ public sealed class ServiceRightsTests
     {
         Grant(ServiceAccess.Commands, "SIGN");
         Assert.Equal(["ada", Denied, Denied, Denied], [Call(_ada), Call(_ada, nameof(Wipe)), Call(_ada, message: ""), Call(_ada, service: "Book")]);
-        Assert.True(AdasRights.MayUse(Book, ServiceAccess.Commands, ""));
-        Assert.False(AdasRights.MayUse(Book, ServiceAccess.Queries, nameof(Sign)));
+        Assert.True(AdasPermissions.MayUse(Book, ServiceAccess.Commands, ""));
+        Assert.False(AdasPermissions.MayUse(Book, ServiceAccess.Queries, nameof(Sign)));
 
         Assert.Equal([AccessStatus.PermissionNotGranted, AccessStatus.Ok], [Revoke(), Revoke("sign")]);
         Assert.Equal(Denied, Call(_ada));
@@ -124,7 +124,7 @@ public sealed class ServiceRightsTests
         ];
         foreach (CommandBuffer command in ofNodes.Select(command => command.Encode(NamePrefix.Of(Book))))
         {
-            Assert.False(AdasRights.MayRun(command.Span, leases: null));
+            Assert.False(AdasPermissions.MayRun(command.Span, leases: null));
             Assert.All([_ada, _root], user => Assert.Equal(AccessCheckResult.Denied, AccessRejection.In(Send(user, command))));
             Assert.All([default, CallerMark.Trusted], node => Assert.Equal(ServiceStatus.Ok, ServiceReply.TryRead(Send(node, command))?.Status));
         }

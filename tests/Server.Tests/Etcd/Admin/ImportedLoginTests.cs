@@ -8,7 +8,7 @@ using PermissionType = DEngine.Etcd.Rpc.Permission.Types.Type;
 namespace DEngine.Server.Tests.Etcd.Admin;
 
 /// <summary>What an import does with etcd's users and roles. By default, a node with etcd's API stands in for etcd.</summary>
-public sealed class ImportedLoginTests : IDisposable
+public sealed class AuthImportTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
 
@@ -36,7 +36,7 @@ public sealed class ImportedLoginTests : IDisposable
     public async Task A_user_that_may_only_read_keys_can_import_and_authentication_stays_enabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
-        await FillAsync(etcd.Endpoints[0], requiresLogins: true);
+        await FillAsync(etcd.Endpoints[0], requiresAuthentication: true);
 
         Session import = await ImportAsync(etcd.Endpoints[0], "--user", "backup:backup-pw");
 
@@ -50,7 +50,7 @@ public sealed class ImportedLoginTests : IDisposable
     public async Task Authentication_is_disabled_by_an_import_only_on_request()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
-        await FillAsync(etcd.Endpoints[0], requiresLogins: true);
+        await FillAsync(etcd.Endpoints[0], requiresAuthentication: true);
 
         _ = await ImportAsync(etcd.Endpoints[0], "--user", "root:root-pw", "--without-logins");
 
@@ -63,7 +63,7 @@ public sealed class ImportedLoginTests : IDisposable
     public async Task An_etcd_with_users_and_authentication_disabled_is_imported_with_authentication_disabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
-        await FillAsync(etcd.Endpoints[0], requiresLogins: false);
+        await FillAsync(etcd.Endpoints[0], requiresAuthentication: false);
 
         Session import = await ImportAsync(etcd.Endpoints[0]);
 
@@ -73,7 +73,7 @@ public sealed class ImportedLoginTests : IDisposable
         Assert.Equal(0, await GetAsync(engine));
     }
 
-    private static async Task FillAsync(string endpoint, bool requiresLogins)
+    private static async Task FillAsync(string endpoint, bool requiresAuthentication)
     {
         using GrpcChannel channel = TestedCluster.OpenChannel(endpoint);
         Auth.AuthClient auth = new(channel);
@@ -88,7 +88,7 @@ public sealed class ImportedLoginTests : IDisposable
             _ = await auth.UserGrantRoleAsync(new() { User = user, Role = role });
         }
 
-        if (requiresLogins) _ = await auth.AuthEnableAsync(new());
+        if (requiresAuthentication) _ = await auth.AuthEnableAsync(new());
 
         Task PermitAsync(string role, PermissionType type, string key, string end) =>
             auth.RoleGrantPermissionAsync(new() { Name = role, Perm = new() { PermType = type, Key = Utf8(key), RangeEnd = Utf8(end) } }).ResponseAsync;
@@ -105,7 +105,7 @@ public sealed class ImportedLoginTests : IDisposable
 
     private async Task ArrivesClosedAsync(string endpoint)
     {
-        await FillAsync(endpoint, requiresLogins: true);
+        await FillAsync(endpoint, requiresAuthentication: true);
 
         Session import = await ImportAsync(endpoint, "--user", "root:root-pw");
 

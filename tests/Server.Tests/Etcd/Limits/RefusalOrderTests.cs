@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Etcd.Limits;
 /// <summary>A node checks authentication, then applies its limits, and only then parses.</summary>
 public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
-    private const string NoLogin = "etcdserver: user name is empty";
+    private const string NoCredentials = "etcdserver: user name is empty";
 
     private static readonly Marshaller<byte[]> Raw = Marshallers.Create<byte[]>(static bytes => bytes, static bytes => bytes);
 
@@ -21,7 +21,7 @@ public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<Secure
         {
             const string Malformed = "dengine: the request is not a well-formed protobuf message";
             bool isOpen = need == Need.Nothing || method == "/etcdserverpb.Watch/Watch";
-            Assert.Equal((method, isOpen ? Malformed : NoLogin), (method, (await RejectionAsync(method, [0xFF], token: null)).Detail));
+            Assert.Equal((method, isOpen ? Malformed : NoCredentials), (method, (await RejectionAsync(method, [0xFF], token: null)).Detail));
             Assert.Equal((method, Malformed), (method, (await RejectionAsync(method, [0xFF], token)).Detail));
         }
     }
@@ -32,7 +32,7 @@ public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<Secure
     [InlineData("/v3/election/observe")]
     [InlineData("/v3/lease/keepalive")]
     public async Task No_gateway_body_is_parsed_for_an_unauthenticated_caller(string path) =>
-        Assert.Contains(NoLogin, (await node.SendAsync(path, "{]", token: null)).Line, StringComparison.Ordinal);
+        Assert.Contains(NoCredentials, (await node.SendAsync(path, "{]", token: null)).Line, StringComparison.Ordinal);
 
     [Fact]
     public async Task An_authenticated_user_gets_an_error_that_names_the_exceeded_limit()

@@ -92,7 +92,7 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
         if (options.SkipPuts) request.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
         if (options.SkipDeletes) request.Filters.Add(WatchCreateRequest.Types.FilterType.Nodelete);
         await using IAsyncEnumerator<WatchResponse> responses = wire
-            .CallAsync<WatchResponse>(("Watch", "Watch", "watch"), new Rpc.WatchRequest { CreateRequest = request }, await LoginAsync(), cancellationToken).GetAsyncEnumerator(cancellationToken);
+            .CallAsync<WatchResponse>(("Watch", "Watch", "watch"), new Rpc.WatchRequest { CreateRequest = request }, await AuthenticateAsync(), cancellationToken).GetAsyncEnumerator(cancellationToken);
         while (await TranslatedAsync(responses.MoveNextAsync()))
         {
             WatchResponse response = responses.Current;
@@ -245,8 +245,8 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
     }
 
     private async Task<T> CallAsync<T>((string Service, string Method, string Path) route, IMessage request)
-        where T : class, IMessage<T>, new() => await TranslatedAsync(wire.CallAsync<T>(route, request, await LoginAsync(), CancellationToken.None).SingleAsync());
+        where T : class, IMessage<T>, new() => await TranslatedAsync(wire.CallAsync<T>(route, request, await AuthenticateAsync(), CancellationToken.None).SingleAsync());
 
-    private async Task<string?> LoginAsync() => user is null ? null : _token ??= (await TranslatedAsync(wire.CallAsync<AuthenticateResponse>(
+    private async Task<string?> AuthenticateAsync() => user is null ? null : _token ??= (await TranslatedAsync(wire.CallAsync<AuthenticateResponse>(
         ("Auth", "Authenticate", "auth/authenticate"), new AuthenticateRequest { Name = user, Password = password }, null, CancellationToken.None).SingleAsync())).Token;
 }

@@ -80,7 +80,7 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
             ["skip_puts"] = options.SkipPuts,
             ["skip_deletes"] = options.SkipDeletes,
         });
-        await foreach ((int status, string line) in wire.SendAsync($"/watch?{query}", null, await LoginAsync(), cancellationToken))
+        await foreach ((int status, string line) in wire.SendAsync($"/watch?{query}", null, await AuthenticateAsync(), cancellationToken))
         {
             // A watch from the future begins with a comment.
             if (line.StartsWith(':')) yield return new WatchBatch(options.FromRevision - 1, []);
@@ -220,11 +220,11 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
 
     private static async Task<JsonNode?> UnlessAsync(string code, Task<JsonNode> call) => await call.OutcomeAsync() == code ? null : await call;
 
-    private async Task<JsonNode> GetAsync(string path, Fields query) => await CallAsync($"{path}?{Query(query)}", null, await LoginAsync());
+    private async Task<JsonNode> GetAsync(string path, Fields query) => await CallAsync($"{path}?{Query(query)}", null, await AuthenticateAsync());
 
-    private async Task<JsonNode> PostAsync(string path, Fields body) => await CallAsync(path, JsonSerializer.Serialize(body), await LoginAsync());
+    private async Task<JsonNode> PostAsync(string path, Fields body) => await CallAsync(path, JsonSerializer.Serialize(body), await AuthenticateAsync());
 
-    private async Task<string?> LoginAsync() => user is null ? null : _token ??= $"Bearer {(await CallAsync("/login", JsonSerializer.Serialize(new { user, password }), null))["token"]}";
+    private async Task<string?> AuthenticateAsync() => user is null ? null : _token ??= $"Bearer {(await CallAsync("/login", JsonSerializer.Serialize(new { user, password }), null))["token"]}";
 
     private async Task<JsonNode> CallAsync(string path, string? body, string? token)
     {

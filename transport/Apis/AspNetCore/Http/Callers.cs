@@ -34,50 +34,50 @@ internal static class Callers
     /// Returns the caller of an etcd API request, whose token stays valid as long as it is used. <see cref="Of"/> then returns the same caller, so the token is
     /// verified only once.
     /// </summary>
-    public static Caller OfEtcd(HttpContext context, NodeAuthentication logins)
+    public static Caller OfEtcd(HttpContext context, NodeAuthentication authentication)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
-        Caller caller = From(context, logins.TokenUses);
+        Caller caller = From(context, authentication.TokenUses);
         if (caller.HasToken) context.Features.Set(caller);
         return caller;
     }
 
-    /// <inheritdoc cref="ConnectionAuthentication.LacksLogin"/>
-    public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionAuthentication>()?.LacksLogin(Of(context)) == true;
+    /// <inheritdoc cref="ConnectionAuthentication.LacksAuthentication"/>
+    public static bool LacksAuthentication(HttpContext context) => context.Features.Get<ConnectionAuthentication>()?.LacksAuthentication(Of(context)) == true;
 
     /// <summary>
     /// Decides whether a connection that was provisionally accepted beyond the node's limit may stay, once a request names a user. Returns true if it gets no
     /// slot, in which case it is closed after the response.
     /// </summary>
     /// <param name="context">The request's context.</param>
-    /// <param name="etcdLogins">The node's authentication component, or null if the request is not for the etcd API.</param>
-    public static bool IsOverConnectionLimit(HttpContext context, NodeAuthentication? etcdLogins)
+    /// <param name="etcdAuthentication">The node's authentication component, or null if the request is not for the etcd API.</param>
+    public static bool IsOverConnectionLimit(HttpContext context, NodeAuthentication? etcdAuthentication)
     {
-        if (context.Features.Get<ConnectionAuthentication>() is not { IsProvisional: true } login) return false;
-        if (!login.IsRejected) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
-        if (!login.IsRejected) return false;
+        if (context.Features.Get<ConnectionAuthentication>() is not { IsProvisional: true } authentication) return false;
+        if (!authentication.IsRejected) _ = etcdAuthentication is null ? Of(context) : OfEtcd(context, etcdAuthentication);
+        if (!authentication.IsRejected) return false;
         if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
         else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         return true;
     }
 
     /// <summary>Throws if <see cref="IsOverConnectionLimit"/> is true for the request.</summary>
-    public static void DemandConnectionSlot(HttpContext context, NodeAuthentication? etcdLogins)
+    public static void DemandConnectionSlot(HttpContext context, NodeAuthentication? etcdAuthentication)
     {
-        if (IsOverConnectionLimit(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
+        if (IsOverConnectionLimit(context, etcdAuthentication)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
     }
 
     /// <summary>
     /// Exchanges a password for a token. If the connection was provisionally accepted beyond the node's limit, the authenticated user determines whether it may
     /// stay.
     /// </summary>
-    public static async Task<string> LoginAsync(HttpContext context, NodeAuthentication logins, string user, string password, CancellationToken cancellationToken)
+    public static async Task<string> LoginAsync(HttpContext context, NodeAuthentication authentication, string user, string password, CancellationToken cancellationToken)
     {
         (ConnectionAuthentication? login, string origin) = (context.Features.Get<ConnectionAuthentication>(), OriginOf(context));
         login?.BeginLogin();
         try
         {
-            string token = await logins.IssueTokenAsync(user, password, origin, cancellationToken).ConfigureAwait(false);
+            string token = await authentication.IssueTokenAsync(user, password, origin, cancellationToken).ConfigureAwait(false);
             if (login is { IsProvisional: true }) login.OnRequest(Caller.From(origin, token));
             return token;
         }
@@ -117,27 +117,27 @@ internal static class Callers
 
     /// <summary>Authorizes the caller as an administrator. The handler gets the result from <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
-    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication logins, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
-        context.Items[typeof(Administrator)] = await logins.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication authentication, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
+        context.Items[typeof(Administrator)] = await authentication.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
     /// there is no leader, and a witness, which never stores users, checks only the certificate. Without TLS, anyone can pose as a member anyway.
     /// </summary>
-    public static Task DemandRecoveryAdminAsync(HttpContext context, NodeAuthentication logins, ClusterView view, string path)
+    public static Task DemandRecoveryAdminAsync(HttpContext context, NodeAuthentication authentication, ClusterView view, string path)
     {
         string? name = CertificateNameOf(context);
         bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);
         bool goesByCertificate = view.Metrics.IsWitness && view.Options.Tls is { EnableTls: true, AllowClearText: false };
         if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && view.Leader is null)
         {
-            logins.Access.Audit.OnAdministration(OriginOf(context), name, path);
+            authentication.Access.Audit.OnAdministration(OriginOf(context), name, path);
             context.Items[typeof(Administrator)] = new Administrator(Caller.Trusted, path, IsAuthorizedAgainByLeader: false, HasCaughtUp: false);
             return Task.CompletedTask;
         }
 
-        if (!goesByCertificate) return DemandRootAsync(context, logins, path, isJudgedAgain: false, context.RequestAborted);
-        logins.Access.Audit.OnRejection(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
+        if (!goesByCertificate) return DemandRootAsync(context, authentication, path, isJudgedAgain: false, context.RequestAborted);
+        authentication.Access.Audit.OnRejection(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
         throw new PermissionDeniedException(
             $"Permission denied: a witness stores no users, so {path} requires the client certificate of a cluster member or of the root user. "
             + "The request was not executed. Pass the certificate with --cert and --key.");

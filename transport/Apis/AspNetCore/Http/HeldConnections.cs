@@ -14,9 +14,9 @@ internal sealed class HeldConnections
 
     /// <returns>The slot, which must be disposed when the request ends.</returns>
     /// <exception cref="OverloadedException">All slots are taken, and no other owner has clearly more than the caller.</exception>
-    public IDisposable Take(HttpContext context, ClusterView view, NodeAuthentication logins)
+    public IDisposable Take(HttpContext context, ClusterView view, NodeAuthentication authentication)
     {
-        (Caller caller, AccessGate access, int countMax) = (Callers.Of(context), logins.Access, Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4));
+        (Caller caller, AccessGate access, int countMax) = (Callers.Of(context), authentication.Access, Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4));
         IDisposable? place = _requests.TryAdd(context, caller, access, countMax);
         if (place is null && access.IsAdministrator(caller)) place = _requests.TryAdd(context, caller, access, countMax + WatchShares.Reserve);
         if (place is not null) return place;

@@ -94,7 +94,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     private Task HandleAsync(HttpContext context)
     {
         HttpRequest request = context.Request;
-        if (!IsEtcdPath(request.Path.Value)) Callers.DemandConnectionSlot(context, etcdLogins: null);
+        if (!IsEtcdPath(request.Path.Value)) Callers.DemandConnectionSlot(context, etcdAuthentication: null);
 
         // A browser lets any page send a simple POST without a CORS preflight.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))

@@ -139,5 +139,5 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     /// Returns the budget that a large request is charged to. Some etcd methods are read without authentication, and their callers must not use up the budget
     /// of authenticated users.
     /// </summary>
-    public ByteBudget MemoryFor(HttpContext context) => Callers.LacksLogin(context) ? _strangerMemory : Memory;
+    public ByteBudget MemoryFor(HttpContext context) => Callers.LacksAuthentication(context) ? _strangerMemory : Memory;
 }

@@ -10,7 +10,7 @@ namespace DEngine.Server.Http;
 /// Limits the request headers on an unauthenticated HTTP/1.1 connection, by wrapping its input. Kestrel buffers a request's headers until they are complete, so
 /// large headers are charged to a budget that all such connections share. The connection is closed if the budget is exhausted.
 /// </summary>
-internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, ConnectionAuthentication login, ByteBudget memory) : PipeReader
+internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, ConnectionAuthentication authentication, ByteBudget memory) : PipeReader
 {
     /// <summary>The shared budget, which is enough for about 25 requests with a request line and headers of the maximum size.</summary>
     public const long BytesMax = 1 << 20;
@@ -28,11 +28,11 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
     /// </param>
     /// <param name="memory">The budget for the large headers of all connections.</param>
     public static ConnectionDelegate Around(ConnectionDelegate next, ByteBudget memory) =>
-        connection => connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } login ? new UnauthenticatedHeaderLimit(connection, login, memory).ServeAsync(next) : next(connection);
+        connection => connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } authentication ? new UnauthenticatedHeaderLimit(connection, authentication, memory).ServeAsync(next) : next(connection);
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (login.IsUnauthenticated) return ReadCountedAsync(cancellationToken);
+        if (authentication.IsUnauthenticated) return ReadCountedAsync(cancellationToken);
         (_buffer, _headBytes) = (default, 0);
         memory.Release(ref _share);
         return _input.ReadAsync(cancellationToken);

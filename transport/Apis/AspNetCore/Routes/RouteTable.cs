@@ -15,7 +15,7 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForAnyone(string path, HttpRoute route) => _routes.Add(path, route);
 
     public void ForUsers(string path, HttpRoute route) =>
-        Add(path, route, context => node.Require().Authentication.Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
+        Add(path, route, context => node.Require().Authentication.Access.DemandAuthenticationAsync(Callers.Of(context), path, context.RequestAborted));
 
     /// <param name="path">The route's path.</param>
     /// <param name="route">The route, whose handler passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
@@ -38,7 +38,7 @@ internal sealed class RouteTable(NodeHandle node)
 
         async Task CheckedAsync(HttpContext context, NodeStore store, Caller caller)
         {
-            await store.Service.Access.DemandLoginAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
+            await store.Service.Access.DemandAuthenticationAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
             await handler(context, ClientOf(context, store, caller)).ConfigureAwait(false);
         }
 

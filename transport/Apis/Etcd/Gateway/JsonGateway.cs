@@ -112,7 +112,7 @@ internal sealed class JsonGateway
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             Add(method, context => StreamAsync(context, method, async call =>
             {
-                await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
+                await AccessBinder.DemandAuthenticationAsync(node, method, context).ConfigureAwait(false);
                 await using RequestValues<TRequest> requests = new(context, node.Limits, call.CancellationToken);
                 await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
@@ -123,7 +123,7 @@ internal sealed class JsonGateway
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         private async ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context, IMethod method)
         {
-            await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
+            await AccessBinder.DemandAuthenticationAsync(node, method, context).ConfigureAwait(false);
             TRequest read = await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, limits, _) =>
             {
                 TRequest request = Activator.CreateInstance<TRequest>();

@@ -21,7 +21,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         EtcdCall call = node.Enter(context);
         try
         {
-            string token = await Callers.LoginAsync(context.GetHttpContext(), call.Logins, request.Name, request.Password, context.CancellationToken).ConfigureAwait(false);
+            string token = await Callers.LoginAsync(context.GetHttpContext(), call.Authentication, request.Name, request.Password, context.CancellationToken).ConfigureAwait(false);
             return new AuthenticateResponse { Header = call.Header(), Token = token };
         }
         catch (UnauthenticatedException)

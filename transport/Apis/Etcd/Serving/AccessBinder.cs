@@ -13,13 +13,13 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
     /// rejection is the response to an individual watch.
     /// </summary>
     /// <exception cref="RpcException">The call is rejected.</exception>
-    public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
+    public static async Task DemandAuthenticationAsync(EtcdNode node, IMethod method, HttpContext context)
     {
         if (node.Handle.Parts is not { Authentication.Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
         try
         {
-            NodeAuthentication logins = node.Enter(context).Logins;
-            await logins.Access.DemandLoginAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
+            NodeAuthentication authentication = node.Enter(context).Authentication;
+            await authentication.Access.DemandAuthenticationAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -72,9 +72,9 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     private Task CheckAsync(IMethod method, object? request, ServerCallContext context)
     {
-        (NodeAuthentication logins, HttpContext http) = (node.Enter(context).Logins, context.GetHttpContext());
+        (NodeAuthentication authentication, HttpContext http) = (node.Enter(context).Authentication, context.GetHttpContext());
         return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
-            ? logins.Access.DemandLoginAsync(Callers.Of(http), method.FullName, context.CancellationToken)
-            : Callers.DemandRootAsync(http, logins, method.FullName, isJudgedAgain: true, context.CancellationToken);
+            ? authentication.Access.DemandAuthenticationAsync(Callers.Of(http), method.FullName, context.CancellationToken)
+            : Callers.DemandRootAsync(http, authentication, method.FullName, isJudgedAgain: true, context.CancellationToken);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     private Handler HandlerOf(RouteEndpoint endpoint)
     {
         IMethod method = endpoint.Metadata.GetRequiredMetadata<GrpcMethodMetadata>().Method;
-        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandLoginAsync(_node, method, context), EtcdCounting.MethodOf(RequestFrontEnd.Grpc, method));
+        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandAuthenticationAsync(_node, method, context), EtcdCounting.MethodOf(RequestFrontEnd.Grpc, method));
     }
 
     /// <summary>The handler of one gRPC method.</summary>

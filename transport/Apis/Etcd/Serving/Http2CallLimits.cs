@@ -66,17 +66,17 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     /// <summary>Counts the calls of one connection.</summary>
     internal sealed class Share(Http2CallLimits room, ConnectionContext connection)
     {
-        private readonly ConnectionAuthentication? _login = connection.Features.Get<ConnectionAuthentication>();
+        private readonly ConnectionAuthentication? _authentication = connection.Features.Get<ConnectionAuthentication>();
         private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();
         private bool _hasKeepAlive;
 
-        public bool IsUnauthenticated => _login?.IsUnauthenticated == true;
+        public bool IsUnauthenticated => _authentication?.IsUnauthenticated == true;
 
-        public Owner Owner => _login?.Owner ?? default;
+        public Owner Owner => _authentication?.Owner ?? default;
 
-        public ConnectionUse? Use => _login?.Use;
+        public ConnectionUse? Use => _authentication?.Use;
 
-        public bool IsOnTrial => _login?.IsProvisional == true;
+        public bool IsOnTrial => _authentication?.IsProvisional == true;
 
         /// <summary>
         /// Counts an unauthenticated call, whatever the result. Returns false if the limit is exceeded, in which case the connection is closed.

@@ -10,7 +10,7 @@ namespace DEngine.Etcd.Serving;
 /// Throttles the input of an unauthenticated HTTP/2 connection. Kestrel builds a stream and its headers before any handler can reject it, and a few bytes can
 /// expand to 80 KB of headers. Kestrel therefore gets these bytes in small pieces, from a few connections at a time, and the handlers run between the pieces.
 /// </summary>
-internal sealed class UnauthenticatedFrameThrottle(ConnectionContext connection, ConnectionAuthentication login, SemaphoreSlim turns) : PipeReader
+internal sealed class UnauthenticatedFrameThrottle(ConnectionContext connection, ConnectionAuthentication authentication, SemaphoreSlim turns) : PipeReader
 {
     public const int TurnsMax = 4;
 
@@ -29,13 +29,13 @@ internal sealed class UnauthenticatedFrameThrottle(ConnectionContext connection,
     /// <param name="turns">Shared by all connections, with <see cref="TurnsMax"/> slots.</param>
     public static ConnectionDelegate Around(ConnectionDelegate http2, SemaphoreSlim turns) => connection =>
     {
-        if (connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } login)
-            connection.Transport = new DuplexPipe(new UnauthenticatedFrameThrottle(connection, login, turns), connection.Transport.Output);
+        if (connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } authentication)
+            connection.Transport = new DuplexPipe(new UnauthenticatedFrameThrottle(connection, authentication, turns), connection.Transport.Output);
         return http2(connection);
     };
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-        _bytesBeforeHead >= 0 && login.IsUnauthenticated ? ReadPieceAsync(cancellationToken) : ReadFreely(cancellationToken);
+        _bytesBeforeHead >= 0 && authentication.IsUnauthenticated ? ReadPieceAsync(cancellationToken) : ReadFreely(cancellationToken);
 
     public override bool TryRead(out ReadResult result)
     {
@@ -91,7 +91,7 @@ internal sealed class UnauthenticatedFrameThrottle(ConnectionContext connection,
             _bytesBeforeHead -= skipped;
             if (!reader.TryRead(out _head[_headBytes]) || ++_headBytes < FrameHeadBytes) continue;
             (_headBytes, _bytesBeforeHead) = (0, (_head[0] << 16) | (_head[1] << 8) | _head[2]);
-            if (_head[3] == HeadersType && (_head[4] & EndHeadersFlag) == 0 && login.IsUnauthenticated)
+            if (_head[3] == HeadersType && (_head[4] & EndHeadersFlag) == 0 && authentication.IsUnauthenticated)
                 connection.Abort(new ConnectionAbortedException("The headers of an unauthenticated call do not fit in one HTTP/2 frame."));
         }
     }

@@ -39,8 +39,8 @@ internal sealed class EngineStorage : IDisposable
     private readonly Stopwatch _sinceOpened = Stopwatch.StartNew();
     private TimeSpan _protection;
     private TimeSpan _remembered;
-    private volatile StrongBox<AuthRequirement>? _logins;
-    private StrongBox<AuthRequirement>? _rememberedLogins;
+    private volatile StrongBox<AuthRequirement>? _authRequirement;
+    private StrongBox<AuthRequirement>? _persistedAuthRequirement;
 
     private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
@@ -176,19 +176,19 @@ internal sealed class EngineStorage : IDisposable
     /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case <see cref="PersistAuthenticationRule"/> should be called.
     /// Call it only on the event loop.
     /// </summary>
-    public bool OnAuthenticationRule(AuthRequirement logins)
+    public bool OnAuthenticationRule(AuthRequirement requirement)
     {
-        bool isNews = logins != (_logins?.Value ?? Incarnation.Logins);
-        if (isNews) _logins = new(logins);
+        bool isNews = requirement != (_authRequirement?.Value ?? Incarnation.AuthRequirement);
+        if (isNews) _authRequirement = new(requirement);
         return isNews;
     }
 
     /// <exception cref="IOException">The device failed.</exception>
     public void PersistAuthenticationRule()
     {
-        if (_logins is not { } logins || logins == _rememberedLogins) return;
-        DirectoryIdentity.Remember(_disk, logins.Value);
-        _rememberedLogins = logins;
+        if (_authRequirement is not { } requirement || requirement == _persistedAuthRequirement) return;
+        DirectoryIdentity.Remember(_disk, requirement.Value);
+        _persistedAuthRequirement = requirement;
     }
 
     /// <summary>

@@ -109,7 +109,7 @@ internal sealed class NodeBuilder
         var calls = new LoopCalls(loop, service.Access);
         var view = new ClusterView(_context, _board, new StatusReport(_context, network, _addresses), service, calls, _stop) { Dialing = transport };
         var store = new NodeStore(service, watches, Metrics);
-        var logins = new NodeAuthentication(_context, loop, service.Access);
+        var authentication = new NodeAuthentication(_context, loop, service.Access);
         var members = new MembershipAdmin(_context, calls, service, view, observer, _leaderServices);
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
@@ -118,8 +118,8 @@ internal sealed class NodeBuilder
         var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin, released);
 
-        new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, logins.UserOf).ListenTo(Metrics.Requests);
-        logins.StartAudit(_fatal.Report);
+        new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, authentication.UserOf).ListenTo(Metrics.Requests);
+        authentication.StartAudit(_fatal.Report);
         TcpPort port = _port.Set(new TcpPort(listener, PortServices(identity, service, gateway, observer, tls), transport));
         SetDirectory(loop.Directory);
         ObserveMetrics(store, handlers, transport);
@@ -131,13 +131,13 @@ internal sealed class NodeBuilder
             Alerts = alerts,
             Readiness = new NodeReadiness(_context, view, service, condition, observer, _slowDisk, _stop),
             Store = store,
-            Authentication = logins,
+            Authentication = authentication,
             Members = members,
             Losses = new DataLossAdmin(_context, calls, condition),
             Gateway = gateway,
             Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
             MachineAdmin = machineAdmin,
-            Inspector = new MachineInspector(calls, logins, handlers, _storage.Machines.Databases),
+            Inspector = new MachineInspector(calls, authentication, handlers, _storage.Machines.Databases),
             Databases = _storage.Machines.Databases,
             Handlers = handlers,
             HandlerAdmin = new EventHandlerAdmin(_context, new ServiceAdmin(service, calls, handlers)),
@@ -151,7 +151,7 @@ internal sealed class NodeBuilder
                 Network = network,
                 Port = port,
                 Directory = new DirectoryWatch(_context, _storage, loop, _fatal, _directoryDue),
-                Logins = logins,
+                Authentication = authentication,
                 Handlers = handlers,
                 Tenures = tenures,
                 MembersLog = membersLog,

@@ -36,7 +36,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     public required DirectoryWatch Directory { get; init; }
 
-    public required NodeAuthentication Logins { get; init; }
+    public required NodeAuthentication Authentication { get; init; }
 
     public required NodeHandlers Handlers { get; init; }
 
@@ -153,7 +153,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(() => Port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
         await EndAsync(() => Network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
-        await EndAsync(Logins.CloseAuditAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(Authentication.CloseAuditAsync, PartPatience).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
         if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? PartPatience : TimeSpan.Zero)).ConfigureAwait(false) != closing)
             LogLeftBehind();

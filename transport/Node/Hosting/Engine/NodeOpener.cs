@@ -103,7 +103,7 @@ internal static class NodeOpener
 
             // Recovery reads and applies the whole log, so it must not run on the caller's thread, which may be a UI thread.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            if (storage.Incarnation.Logins.IsRequired && OpenSsl.IsMissing)
+            if (storage.Incarnation.AuthRequirement.IsRequired && OpenSsl.IsMissing)
             {
                 throw new ConfigurationException([new ConfigurationMistake(
                     "start", null, "logins", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);

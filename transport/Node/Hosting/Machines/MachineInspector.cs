@@ -11,9 +11,9 @@ namespace DEngine.StateMachines;
 /// <summary>
 /// Inspects a state machine. See docs/reference/command-line.md. Each inspection first waits up to two seconds for the node to catch up. Thread-safe.
 /// </summary>
-internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication logins, NodeHandlers handlers, HostedDatabases databases)
+internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication authentication, NodeHandlers handlers, HostedDatabases databases)
 {
-    private AccessGate Access => logins.Access;
+    private AccessGate Access => authentication.Access;
 
     public async Task<StateMachineDetails> GetStateMachineAsync(Caller caller, string name, int timersMax, bool withState, CancellationToken cancellationToken)
     {
@@ -72,7 +72,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication logins
         if (isRemote && Access.IsEnabled)
         {
             _ = Access.Demand(caller, RequestToInspect(name));
-            Access.Audit.OnAdministration(caller.Origin, logins.UserOf(caller), operation);
+            Access.Audit.OnAdministration(caller.Origin, authentication.UserOf(caller), operation);
         }
 
         if (found is not null) return (found, isCurrent);

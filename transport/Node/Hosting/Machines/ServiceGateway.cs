@@ -234,7 +234,7 @@ internal sealed class ServiceGateway(
         if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
         ServiceErrors.CheckLength(type.Name, read.Json.Length, node.Options.Limits.MaxValueBytes);
         object query = ReadPlain(type, read.Json.Span);
-        string? caller = Access.State is { IsEnabled: true } rights ? context.Caller.UserIn(rights)?.Name : null;
+        string? caller = Access.State is { IsEnabled: true } accessState ? context.Caller.UserIn(accessState)?.Name : null;
         return new ServiceResponse.Result(await reader
             .QueryAsync(machine, store.Loop.ClusterClock, now => Run(type, query, now with { Caller = caller }), cancellationToken).ConfigureAwait(false));
     }

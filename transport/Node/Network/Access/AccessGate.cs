@@ -29,7 +29,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     private static readonly TimeSpan CheckPatience = TimeSpan.FromSeconds(2);
 
     private readonly AccessControl _control = loop.Access;
-    private readonly PasswordLogins _logins = new(loop);
+    private readonly PasswordAuthenticator _passwords = new(loop);
 
     public AccessState State => _control.Published;
 
@@ -40,8 +40,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <summary>There are no users below feature level 0.2. A node with an empty log is at that level too, whatever the level of its cluster.</summary>
     private bool IsBeforeUsers => loop.Counters.Members.Level == FeatureLevel.First && !IsEnabled;
 
-    /// <inheritdoc cref="PasswordLogins.SlowHashes"/>
-    public int SlowHashes => _logins.SlowHashes;
+    /// <inheritdoc cref="PasswordAuthenticator.SlowHashes"/>
+    public int SlowHashes => _passwords.SlowHashes;
 
     public Owner OwnerOf(Caller caller) => Owner.Of(caller, State);
 
@@ -69,8 +69,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <summary>Authorizes a request against the current permissions without waiting, for example after a read.</summary>
     public CallerMark Demand(Caller caller, in StoreRequest request)
     {
-        AccessState rights = State;
-        return MarkOf(Authorize(rights, caller, request, isCurrent: !RootAccount.IsPresumed(rights)), caller, request);
+        AccessState accessState = State;
+        return MarkOf(Authorize(accessState, caller, request, isCurrent: !RootAccount.IsPresumed(accessState)), caller, request);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <summary>Requires an authenticated caller, for information that any user may see, such as the members.</summary>
     /// <exception cref="UnauthenticatedException">Authentication is on, and the caller is not authenticated.</exception>
-    public Task DemandLoginAsync(Caller caller, string operation, CancellationToken cancellationToken) =>
+    public Task DemandAuthenticationAsync(Caller caller, string operation, CancellationToken cancellationToken) =>
         IsEnabled ? DemandAsync(caller, StoreRequest.OfUser(operation), cancellationToken).AsTask() : Task.CompletedTask;
 
     /// <summary>Writes a rejection to the audit log.</summary>
@@ -109,9 +109,9 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public async Task<Administrator> DemandRootAsync(Caller caller, string operation, bool isJudgedAgain, CancellationToken cancellationToken)
     {
         var by = new Administrator(caller, operation, isJudgedAgain, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
-        AccessState? rights = await DecidingAsync(by.HasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false);
-        if (RejectionOf(by, rights) is { } rejection) throw rejection;
-        if (rights!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(rights)?.Name, operation);
+        AccessState? accessState = await DecidingAsync(by.HasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+        if (RejectionOf(by, accessState) is { } rejection) throw rejection;
+        if (accessState!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(accessState)?.Name, operation);
         return by;
     }
 
@@ -119,12 +119,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
     /// the action is allowed.
     /// </summary>
-    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader));
+    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader));
 
     /// <summary>
     /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
     /// </summary>
-    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader)!, by.Caller, default).Mark;
+    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader)!, by.Caller, default).Mark;
 
     /// <summary>Authenticates a user for as long as the returned caller is kept.</summary>
     /// <exception cref="UnauthenticatedException">The name or the password is wrong.</exception>
@@ -159,13 +159,13 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
             : throw new UnauthenticatedException("Only a valid token can be renewed. Log in with a password.");
     }
 
-    private static Admission Authorize(AccessState rights, Caller caller, in StoreRequest request, bool isCurrent) =>
-        MarkIfUnconfirmed(Admission.Of(rights, caller, request), caller, isCurrent, hasUsers: !RootAccount.IsPresumed(rights));
+    private static Admission Authorize(AccessState accessState, Caller caller, in StoreRequest request, bool isCurrent) =>
+        MarkIfUnconfirmed(Admission.Of(accessState, caller, request), caller, isCurrent, hasUsers: !RootAccount.IsPresumed(accessState));
 
     private static Admission MarkIfUnconfirmed(Admission admission, Caller caller, bool isCurrent, bool hasUsers)
     {
-        bool asksForLogin = caller.ClaimedName is null || (hasUsers && admission.Verdict == AccessCheckResult.Unauthenticated);
-        return admission with { IsUnconfirmed = !admission.IsAllowed && !isCurrent && !asksForLogin };
+        bool needsCredentials = caller.ClaimedName is null || (hasUsers && admission.Verdict == AccessCheckResult.Unauthenticated);
+        return admission with { IsUnconfirmed = !admission.IsAllowed && !isCurrent && !needsCredentials };
     }
 
     private static InvalidRequestException NotEnabled() => new(
@@ -194,15 +194,15 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     private CallerMark MarkOf(Admission admission, Caller caller, in StoreRequest request) =>
         admission.IsAllowed ? admission.Mark : throw Reject(caller, admission, request);
 
-    private DEngineException? RejectionOf(Administrator by, AccessState? rights)
+    private DEngineException? RejectionOf(Administrator by, AccessState? accessState)
     {
-        if (rights is null) return Lags();
+        if (accessState is null) return Lags();
         StoreRequest request = StoreRequest.OfRoot(by.Operation);
-        bool isPresumed = RootAccount.IsPresumed(rights);
+        bool isPresumed = RootAccount.IsPresumed(accessState);
 
         // These permissions are also presumed on a node that has all of its users, but cannot rule out that authentication has been enabled since.
         bool hasUsers = !isPresumed || !RootAccount.IsPresumed(State);
-        Admission admission = MarkIfUnconfirmed(Admission.Of(rights, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
+        Admission admission = MarkIfUnconfirmed(Admission.Of(accessState, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;
         DEngineException rejection = Reject(by.Caller, admission, request);
         if (admission.Verdict != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return rejection;
@@ -238,7 +238,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (hasCaughtUp && State is { IsEnabled: true } current) return current;
         try
         {
-            return await loop.CallAsync((node, _) => node.Logins.GetAuthoritativeUsers(hasCaughtUp, isJudgedAgain), cancellationToken).ConfigureAwait(false);
+            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isJudgedAgain), cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -260,7 +260,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
                 + "Use another node. If no node has them, see docs/operating/recovery.md.");
         try
         {
-            if (!await _logins.VerifyAsync(user, name, password, origin, cancellationToken).ConfigureAwait(false))
+            if (!await _passwords.VerifyAsync(user, name, password, origin, cancellationToken).ConfigureAwait(false))
                 throw hasCaughtUp ? WrongPassword(password) : UnconfirmedAuth.ForPassword();
         }
         catch (DEngineException failure)

@@ -21,7 +21,7 @@ internal sealed class Caller : ICaller
     /// </summary>
     private volatile bool _wasInUse;
 
-    /// <summary>The <see cref="Account.Login"/> that was proved with a password, or 0 if no password was given.</summary>
+    /// <summary>The <see cref="Account.LoginId"/> that was proved with a password, or 0 if no password was given.</summary>
     private long _login;
 
     /// <summary>The state in which the token's signature was last verified, so that it is verified only once for each state.</summary>
@@ -63,12 +63,12 @@ internal sealed class Caller : ICaller
     }
 
     /// <summary>Creates a caller that has presented the user's password.</summary>
-    public static Caller Of(Account user, string origin) => new(origin) { _name = user.Name, _login = user.Login };
+    public static Caller Of(Account user, string origin) => new(origin) { _name = user.Name, _login = user.LoginId };
 
     /// <summary>Returns the caller's account, or null if the caller is not a user or its credentials are no longer valid.</summary>
     public Account? UserIn(AccessState state)
     {
-        if (_name is null || state.FindUser(_name) is not { } user || (_login != 0 && _login != user.Login)) return null;
+        if (_name is null || state.FindUser(_name) is not { } user || (_login != 0 && _login != user.LoginId)) return null;
         if (_token is null) return user;
         if (_verifiedIn != state && !_token.IsSignedFor(user, state)) return null;
         _verifiedIn = state;
@@ -78,7 +78,7 @@ internal sealed class Caller : ICaller
     }
 
     /// <summary>Returns whether authentication is enabled, and the caller is a user with the root role.</summary>
-    public bool IsAdministratorIn(AccessState rights) => rights.IsEnabled && this != Trusted && rights.PermissionsOf(MarkIn(rights)) is { IsRoot: true };
+    public bool IsAdministratorIn(AccessState accessState) => accessState.IsEnabled && this != Trusted && accessState.PermissionsOf(MarkIn(accessState)) is { IsRoot: true };
 
-    public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;
+    public CallerMark MarkIn(AccessState accessState) => this == Trusted ? CallerMark.Trusted : UserIn(accessState) is { } user ? new(CallerKind.User, user.LoginId) : default;
 }

@@ -18,7 +18,7 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     private volatile bool _isOnTrial;
     private volatile bool _isRejected;
     private volatile string? _user;
-    private int _logins;
+    private int _pendingLogins;
 
     /// <summary>Whether the connection has carried the requests of several users, as a proxy's connection does.</summary>
     private volatile bool _isShared;
@@ -41,10 +41,10 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public bool IsRejected => _isRejected;
 
     /// <summary>Whether a password is being verified, which may require a slow hash.</summary>
-    public bool IsLoggingIn => Volatile.Read(ref _logins) > 0;
+    public bool IsLoggingIn => Volatile.Read(ref _pendingLogins) > 0;
 
     /// <summary>Returns the state of a socket, or null if the connection came in on another port.</summary>
-    public static ConnectionAuthentication? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionAuthentication? login) ? login : null;
+    public static ConnectionAuthentication? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionAuthentication? authentication) ? authentication : null;
 
     /// <summary>Registers this state for a connection that the node's port has accepted.</summary>
     public void Begin() => OfSocket.AddOrUpdate(socket, this);
@@ -64,12 +64,12 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     /// <summary>
     /// Returns whether authentication is enabled, and this caller is not authenticated. A proxy's connection carries such callers in addition to users.
     /// </summary>
-    public bool LacksLogin(Caller caller) => access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
+    public bool LacksAuthentication(Caller caller) => access.State is { IsEnabled: true } accessState && caller.UserIn(accessState) is null;
 
     /// <summary>Sets <see cref="IsLoggingIn"/> until <see cref="EndLogin"/>.</summary>
-    public void BeginLogin() => Interlocked.Increment(ref _logins);
+    public void BeginLogin() => Interlocked.Increment(ref _pendingLogins);
 
-    public void EndLogin() => Interlocked.Decrement(ref _logins);
+    public void EndLogin() => Interlocked.Decrement(ref _pendingLogins);
 
     /// <summary>Records that a native client has logged in. All its requests belong to this caller from now on.</summary>
     public void OnLogin(Caller caller)
@@ -84,20 +84,20 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public void OnRequest(Caller caller, bool mayLogIn = false)
     {
         if (!_isOnTrial && (_isShared || caller.ClaimedName == _user)) return;
-        AccessState rights = access.State;
-        if (Owner.Of(caller, rights).User is not { } user) return;
+        AccessState accessState = access.State;
+        if (Owner.Of(caller, accessState).User is not { } user) return;
         if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
         MarkAuthenticated();
         deletedUsers.Start();
         if (!_isOnTrial) return;
-        bool hasPlace = TryFindPlace(caller, rights);
+        bool hasPlace = TryFindPlace(caller, accessState);
         (_isRejected, _isOnTrial) = (!hasPlace && !mayLogIn, !hasPlace);
     }
 
-    private bool TryFindPlace(Caller caller, AccessState rights)
+    private bool TryFindPlace(Caller caller, AccessState accessState)
     {
         if (places.TryAdmit(socket)) return true;
-        if (!caller.IsAdministratorIn(rights)) return false;
+        if (!caller.IsAdministratorIn(accessState)) return false;
         places.OnAdministrator(socket);
         return true;
     }

@@ -46,7 +46,7 @@ internal sealed class LoginToken
     }
 
     /// <summary>Returns the token's proof, which identifies it by half of its signature.</summary>
-    public LoginProof ToProof(Account user) => new(user.Login, BinaryPrimitives.ReadUInt128LittleEndian(_bytes), EndMs);
+    public CredentialProof ToProof(Account user) => new(user.LoginId, BinaryPrimitives.ReadUInt128LittleEndian(_bytes), EndMs);
 
     public bool IsSignedFor(Account user, AccessState state) =>
         user.Password is not null && CryptographicOperations.FixedTimeEquals(Sign(_bytes, user, state), _bytes.AsSpan(0, HMACSHA256.HashSizeInBytes));

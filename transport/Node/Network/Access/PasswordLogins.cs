@@ -12,7 +12,7 @@ namespace DEngine.Network.Access;
 /// already verified, or that has already been rejected for the same address. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
-internal sealed class PasswordLogins(NodeLoop loop)
+internal sealed class PasswordAuthenticator(NodeLoop loop)
 {
     private const int WaitingMax = 1024, RejectedMax = 4096;
 
@@ -46,7 +46,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
     public async Task<bool> VerifyAsync(Account? user, string name, string password, string origin, CancellationToken cancellationToken)
     {
         (PasswordHash hash, byte[] bytes) = (user?.Password ?? OfNoUser, Encoding.UTF8.GetBytes(password));
-        var proof = new LoginProof(user?.Login ?? 0, hash.QuickHashOf(bytes), LoginProof.NoEnd);
+        var proof = new CredentialProof(user?.LoginId ?? 0, hash.QuickHashOf(bytes), CredentialProof.NoEnd);
         var attempt = new Attempt(origin, name[..Math.Min(name.Length, AccessFields.NameBytesMax)], proof);
         Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
         return outcome.Wait <= TimeSpan.Zero
@@ -61,7 +61,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
             if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsRight: false, wait));
             if (_rejected.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
             if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
-            if (MayOvertake(attempt) && loop.LoginProofs.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
+            if (MayOvertake(attempt) && loop.CredentialCache.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
             if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many login attempts are pending on this node. Retry later.");
             return _waiting[attempt] = InTurnAsync(attempt, hash, password);
         }
@@ -89,7 +89,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
                 if (WaitOf(attempt) is { Ticks: > 0 } wait) return new Outcome(IsRight: false, wait);
             }
 
-            if (loop.LoginProofs.Knows(attempt.Proof)) return new Outcome(IsRight: true);
+            if (loop.CredentialCache.Knows(attempt.Proof)) return new Outcome(IsRight: true);
             Interlocked.Increment(ref _slowHashes);
             bool isRight = password is not null && hash.Verifies(password);
             if (isRight) await ShareAsync(attempt.Proof).ConfigureAwait(false);
@@ -106,11 +106,11 @@ internal sealed class PasswordLogins(NodeLoop loop)
     /// <summary>
     /// Shares the proof of a verified password. This completes before the next attempt runs, which may have the same password from another address.
     /// </summary>
-    private async Task ShareAsync(LoginProof proof)
+    private async Task ShareAsync(CredentialProof proof)
     {
         try
         {
-            _ = await loop.CallAsync((node, _) => node.SharedLogins.Add(proof)).ConfigureAwait(false);
+            _ = await loop.CallAsync((node, _) => node.CredentialSharing.Add(proof)).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -128,7 +128,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
         }
     }
 
-    private sealed record Attempt(string Origin, string Name, LoginProof Proof);
+    private sealed record Attempt(string Origin, string Name, CredentialProof Proof);
 
     /// <param name="IsRight">Whether the user has this password.</param>
     /// <param name="Wait">If greater than zero, the attempt was not checked, and the next one may be made after this time.</param>

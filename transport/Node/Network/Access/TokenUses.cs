@@ -11,18 +11,18 @@ internal sealed class TokenUses(NodeLoop loop, TimeSpan lifetime)
     private readonly long _lifetimeMs = (long)lifetime.TotalMilliseconds;
 
     /// <summary>Records a use of a token whose signature is valid. Returns false if the token had already expired when its request arrived.</summary>
-    public bool TryUse(in LoginProof token, long arrivedAtMs)
+    public bool TryUse(in CredentialProof token, long arrivedAtMs)
     {
-        if (loop.LoginProofs.RenewalOf(token, _lifetimeMs) is { } renewal) Post(renewal);
-        return loop.LoginProofs.IsValid(token, arrivedAtMs);
+        if (loop.CredentialCache.RenewalOf(token, _lifetimeMs) is { } renewal) Post(renewal);
+        return loop.CredentialCache.IsValid(token, arrivedAtMs);
     }
 
     /// <summary>
     /// Posts a renewal to the event loop. If it is dropped, the token's next use posts another. A node without a leader would not learn of a revocation, so it
     /// renews nothing.
     /// </summary>
-    private void Post(LoginProof renewal) => loop.TryPost((node, _) =>
+    private void Post(CredentialProof renewal) => loop.TryPost((node, _) =>
     {
-        if (node is { Raft.Leader.IsNone: false }) node.SharedLogins.Add(renewal);
+        if (node is { Raft.Leader.IsNone: false }) node.CredentialSharing.Add(renewal);
     });
 }

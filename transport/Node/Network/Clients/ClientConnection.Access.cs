@@ -59,9 +59,9 @@ internal sealed partial class ClientConnection
     public string? CertificateName { get; init; }
 
     /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
-    public ConnectionAuthentication? Login { get; init; }
+    public ConnectionAuthentication? Authentication { get; init; }
 
-    private bool IsBusyStranger => _responses.InFlight >= StrangerRequestsMax && Login is { IsUnauthenticated: true };
+    private bool IsBusyStranger => _responses.InFlight >= StrangerRequestsMax && Authentication is { IsUnauthenticated: true };
 
     public Caller Caller
     {
@@ -82,12 +82,12 @@ internal sealed partial class ClientConnection
     private async Task LoginAsync(PendingCommand login, string user, string password)
     {
         (CommandStatus status, string failure, RequestOutcome outcome) = (CommandStatus.Applied, "", RequestOutcome.Ok);
-        Login?.BeginLogin();
+        Authentication?.BeginLogin();
         try
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
-            if (user.Length > 0) Login?.OnLogin(Caller);
+            if (user.Length > 0) Authentication?.OnLogin(Caller);
         }
         catch (DEngineException error) when (error is NotReadyException || (error.Code == ErrorCodes.AuthNotEnabled && _wasRejectedByLog))
         {
@@ -105,10 +105,10 @@ internal sealed partial class ClientConnection
         }
         finally
         {
-            Login?.EndLogin();
+            Authentication?.EndLogin();
         }
 
-        if (Login is { IsRejected: true }) await TurnAwayAsync(login).ConfigureAwait(false);
+        if (Authentication is { IsRejected: true }) await TurnAwayAsync(login).ConfigureAwait(false);
         else RespondLocally(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
@@ -119,8 +119,8 @@ internal sealed partial class ClientConnection
     private async Call<bool> IsTurnedAwayAsync(MessageKind next)
     {
         if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
-        Login!.OnRequest(Caller);
-        if (!Login.IsRejected) return false;
+        Authentication!.OnRequest(Caller);
+        if (!Authentication.IsRejected) return false;
         _responses.OnRequest();
         await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
         return true;

@@ -108,7 +108,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// </summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
-        Login?.Use.HasOpenRequests = () => _responses.InFlight > 0 || _watches is { HasOpen: true };
+        Authentication?.Use.HasOpenRequests = () => _responses.InFlight > 0 || _watches is { HasOpen: true };
         Task writing = WriteAsync();
         try
         {
@@ -138,13 +138,13 @@ internal sealed partial class ClientConnection : IFlushable
         {
             if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
             _arrivedAt = _service.Now;
-            Login?.Use.OnUsed();
+            Authentication?.Use.OnUsed();
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
                 while (MustWait) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_responses.IsClosed) return null;
-                if (Login is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
+                if (Authentication is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
                 if (rejected != DecodeError.None) return CountUnreadable($"a request could not be read ({rejected})");
@@ -227,7 +227,7 @@ internal sealed partial class ClientConnection : IFlushable
         Spans?.StartWrite(id, payload);
         ReadOnlySpan<byte> withoutSession = payload[Math.Min(payload.Length, SessionEnvelope.HeaderSize)..];
         PendingCommand command = BeginCommand(id, StoreMethods.Native.OfCommand(withoutSession));
-        if (StoreCommand.IsRenewal(withoutSession)) Login?.Use.OnRenewal();
+        if (StoreCommand.IsRenewal(withoutSession)) Authentication?.Use.OnRenewal();
         bool mayPropose = _services.MayPropose(kind, payload);
 
         // Only the key of a rejected command is needed, so only its beginning is copied.

@@ -45,7 +45,7 @@ internal sealed class PortConnectionSlots(
     public Func<Socket, bool> IsUnauthenticated { get; init; } = static _ => false;
 
     /// <summary>How long a connection has to authenticate before it may be evicted for being unauthenticated.</summary>
-    public TimeSpan LoginTime { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan AuthenticationGracePeriod { get; init; } = TimeSpan.FromSeconds(3);
 
     public int Clients => _clients.Count;
 
@@ -54,7 +54,7 @@ internal sealed class PortConnectionSlots(
     /// <summary>Assigns a slot to a connection that has been accepted. Returns false if it got only a spare slot.</summary>
     public bool Take(Socket socket)
     {
-        if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsUnauthenticated)) return true;
+        if (_clients.TryTake(socket) || _clients.TryReplace(socket, AuthenticationGracePeriod, IsUnauthenticated)) return true;
         _undecided.Take(socket);
         return false;
     }
@@ -66,7 +66,7 @@ internal sealed class PortConnectionSlots(
     public bool TryAdmit(Socket socket)
     {
         if (socket.SafeHandle.IsClosed) return false;
-        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, LoginTime, IsUnauthenticated) && !_clients.TryTakeFromLargest(socket)) return false;
+        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, AuthenticationGracePeriod, IsUnauthenticated) && !_clients.TryTakeFromLargest(socket)) return false;
         _undecided.Release(socket);
         return true;
     }

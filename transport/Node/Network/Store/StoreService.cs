@@ -37,7 +37,7 @@ internal sealed class StoreService
         (Loop, _reader, _clock, Errors) = (loop, reader, clock, errors);
         Access = new AccessGate(loop, CatchUpAsync, audit);
         Rates = new RequestRates(this);
-        loop.LoginProofs.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        loop.CredentialCache.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         loop.OnFlushResponses += FlushResponses;
     }
 
@@ -141,7 +141,7 @@ internal sealed class StoreService
 
         // A read from memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetWithoutView(key.Span, out found)) return false;
-        if (Access.State is { IsEnabled: true } rights && (!Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
+        if (Access.State is { IsEnabled: true } accessState && (!Admission.Of(accessState, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
         else Requests.RecordSynchronousGet(consistency, key, found?.Value.Length ?? 0);
         return true;
@@ -229,7 +229,7 @@ internal sealed class StoreService
     /// </summary>
     public ReadStatus? FinishRead(IPendingRead read, in ReadResult result)
     {
-        Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Response) : default;
+        Admission admission = Access.State is { IsEnabled: true } accessState ? Admission.Of(accessState, read.Caller, read.Request, result.Response) : default;
         AfterRead next = admission.After(result.Response, read.Consistency);
         if (next == AfterRead.ReadAgain && read.Request.StaysLocal && result.Response!.Status == StoreStatus.FutureRevision) return ReadStatus.Ready;
         if (next != AfterRead.ReadAgain) return next == AfterRead.Respond ? ReadStatus.Ready : Reject(read, admission.Verdict);
@@ -242,8 +242,8 @@ internal sealed class StoreService
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
-    private static StoreResponse QueryUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
-        new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights), query) };
+    private static StoreResponse QueryUsers(Caller caller, StoreQuery.Users query, AccessState accessState) =>
+        new(StoreStatus.Ok, 0, 0, 0) { Access = accessState.ViewOf(caller.MarkIn(accessState), query) };
 
     private void FlushResponses()
     {

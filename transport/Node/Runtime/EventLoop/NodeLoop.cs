@@ -142,7 +142,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal TimelineRecorder Times => _node.Times;
 
     /// <summary>The node's authentication proofs. Any thread may read them.</summary>
-    internal CredentialCache LoginProofs => _node.SharedLogins.Proofs;
+    internal CredentialCache CredentialCache => _node.CredentialSharing.Proofs;
 
     /// <summary>How much is queued for the event loop, and how long it waits. Thread-safe.</summary>
     public InboxLoad InboxLoad => _inbox.Load;

@@ -8,13 +8,13 @@ namespace DEngine.Server.CommandLine.Access;
 /// <param name="terminal">Provides the environment variables, and prompts for a password.</param>
 /// <param name="prefix">The prefix of the environment variables PREFIX_USER and PREFIX_PASSWORD.</param>
 /// <param name="description">The option's help text, which says what the user is for.</param>
-internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Authenticate as this user")
+internal sealed class CredentialArguments(Terminal terminal, string prefix = "DENGINE", string description = "Authenticate as this user")
 {
     /// <summary>
     /// The value of <see cref="User"/> when a command uses that option for its own purpose. The parser does not allow null, and no argument can contain this
     /// value.
     /// </summary>
-    public const string NoLogin = "\0";
+    public const string NoCredentials = "\0";
 
     public Option<string> User { get; } = new("--user")
     {
@@ -40,10 +40,10 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
 
     /// <summary>Returns the credentials, or null if no user is specified.</summary>
     /// <exception cref="CommandFailedException">The name or the password is missing, or the password is not valid UTF-8.</exception>
-    public Login? Read(ParseResult parsed)
+    public UserCredentials? Read(ParseResult parsed)
     {
         string? file = parsed.GetValue(PasswordFile);
-        if ((parsed.GetValue(User) is { } named and not NoLogin ? named : Variable("USER")) is not { } text)
+        if ((parsed.GetValue(User) is { } named and not NoCredentials ? named : Variable("USER")) is not { } text)
             return file is null ? null : throw new CommandFailedException(ExitCode.UsageError, "--password-file: specify the user with --user");
         string[] parts = text.Split(':', 2);
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.UsageError, "--user: the name is empty; specify NAME or NAME:PASSWORD");
@@ -55,7 +55,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         return string.IsNullOrEmpty(password)
             ? throw new CommandFailedException(ExitCode.UsageError,
                 $"--user: the password is missing; provide it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
-            : new Login(parts[0], password);
+            : new UserCredentials(parts[0], password);
     }
 
     /// <summary>
@@ -80,7 +80,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
 }
 
 /// <summary>A user name and a password, which are also the body of <c>/login</c>. It is not a record, because a record would print the password.</summary>
-internal sealed class Login(string user, string password)
+internal sealed class UserCredentials(string user, string password)
 {
     public string User => user;
 

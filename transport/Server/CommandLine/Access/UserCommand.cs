@@ -8,7 +8,7 @@ namespace DEngine.Server.CommandLine.Access;
 internal sealed class UserCommand(Terminal terminal)
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The user" };
-    private readonly Argument<string> _login = new("NAME[:PASSWORD]")
+    private readonly Argument<string> _nameAndPassword = new("NAME[:PASSWORD]")
     {
         Description = "The user. If the password is omitted, it is prompted for or read from standard input",
     };
@@ -32,7 +32,7 @@ internal sealed class UserCommand(Terminal terminal)
 
     public Command Build() => new("user", "Add, show, change and delete users")
     {
-        AccessCommands.Define(terminal, new("add", "Add a user with no roles") { _login, _noPassword, _password, _interactive }, AddAsync),
+        AccessCommands.Define(terminal, new("add", "Add a user with no roles") { _nameAndPassword, _noPassword, _password, _interactive }, AddAsync),
         AccessCommands.Change(
             terminal, new("delete", "Delete a user, and end its sessions and watches") { _name },
             (auth, parsed, token) => auth.DeleteUserAsync(parsed.GetRequiredValue(_name), token), parsed => $"user {Quoted(parsed, _name)} was deleted"),
@@ -62,7 +62,7 @@ internal sealed class UserCommand(Terminal terminal)
 
     private async Task<AccessOutput> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
-        (string name, string? password) = (parsed.GetRequiredValue(_login), parsed.GetValue(_password));
+        (string name, string? password) = (parsed.GetRequiredValue(_nameAndPassword), parsed.GetValue(_password));
         if (password is null && name.Split(':', 2) is [var before, var behind]) (name, password) = (before, behind);
         if (!parsed.GetValue(_noPassword)) password ??= ReadPassword(parsed, name);
         else if (password is not null) throw WrongUse("specify a password or --no-password, not both");

@@ -11,9 +11,9 @@ namespace DEngine.Server.CommandLine.Import;
 /// Copies etcd's users, roles and permissions, and whether authentication is enabled. etcd does not export passwords, so only the importing user keeps a
 /// password. Anything that cannot be copied makes access more restrictive than it was in etcd, never less.
 /// </summary>
-/// <param name="source">The connection to etcd, already authenticated if <paramref name="login"/> is not null.</param>
-/// <param name="login">The importing user's credentials, or null if no password was given.</param>
-internal sealed class AuthImport(EtcdSource source, Login? login)
+/// <param name="source">The connection to etcd, already authenticated if <paramref name="credentials"/> is not null.</param>
+/// <param name="credentials">The importing user's credentials, or null if no password was given.</param>
+internal sealed class AuthImport(EtcdSource source, UserCredentials? credentials)
 {
     private const int NamesShownMax = 10;
 
@@ -25,7 +25,7 @@ internal sealed class AuthImport(EtcdSource source, Login? login)
     /// <exception cref="InvalidDataException">The store cannot hold etcd's users and roles.</exception>
     public async Task<ImportedAccess> RunAsync(CancellationToken cancellationToken)
     {
-        bool isRequired = login is not null || await source.IsAuthEnabledAsync(cancellationToken).ConfigureAwait(false);
+        bool isRequired = credentials is not null || await source.IsAuthEnabledAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             foreach (string role in await source.ListRolesAsync(cancellationToken).ConfigureAwait(false)) await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
@@ -51,10 +51,10 @@ internal sealed class AuthImport(EtcdSource source, Login? login)
     /// <summary>Copies only the importing user and its roles, which etcd lets every user read.</summary>
     private async Task CopyOwnUserAsync(CancellationToken cancellationToken)
     {
-        if (login is null) return;
-        foreach (string role in await source.ReadRolesOfAsync(login.User, cancellationToken).ConfigureAwait(false))
+        if (credentials is null) return;
+        foreach (string role in await source.ReadRolesOfAsync(credentials.User, cancellationToken).ConfigureAwait(false))
             await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
-        await CopyUserAsync(login.User, cancellationToken).ConfigureAwait(false);
+        await CopyUserAsync(credentials.User, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task CopyRoleAsync(string name, CancellationToken cancellationToken)
@@ -71,7 +71,7 @@ internal sealed class AuthImport(EtcdSource source, Login? login)
     private async Task CopyUserAsync(string name, CancellationToken cancellationToken)
     {
         if (IsUsable("user", name))
-            _access.AddUser(name, name == login?.User ? login.Password : null, await source.ReadRolesOfAsync(name, cancellationToken).ConfigureAwait(false));
+            _access.AddUser(name, name == credentials?.User ? credentials.Password : null, await source.ReadRolesOfAsync(name, cancellationToken).ConfigureAwait(false));
     }
 
     private bool IsUsable(string what, string name)

@@ -21,7 +21,7 @@ internal sealed class EtcdSource : IDisposable
 
     private readonly GrpcChannel _channel;
     private readonly TimeSpan _timeout;
-    private readonly Metadata _login = [];
+    private readonly Metadata _authMetadata = [];
 
     /// <param name="endpoint">The address of an etcd member, with the scheme http or https.</param>
     /// <param name="certificates">The certificates for https, or null if TLS is not used.</param>
@@ -40,7 +40,7 @@ internal sealed class EtcdSource : IDisposable
     public async Task LogInAsync(string name, string password, CancellationToken cancellationToken)
     {
         AuthenticateRequest request = new() { Name = name, Password = password };
-        _login.Add("token", (await new Auth.AuthClient(_channel).AuthenticateAsync(request, Options(cancellationToken)).ConfigureAwait(false)).Token);
+        _authMetadata.Add("token", (await new Auth.AuthClient(_channel).AuthenticateAsync(request, Options(cancellationToken)).ConfigureAwait(false)).Token);
     }
 
     /// <summary>
@@ -132,7 +132,7 @@ internal sealed class EtcdSource : IDisposable
     private async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken) =>
         await new KV.KVClient(_channel).RangeAsync(request, Options(cancellationToken)).ConfigureAwait(false);
 
-    private CallOptions Options(CancellationToken cancellationToken) => new(_login, DateTime.UtcNow + _timeout, cancellationToken);
+    private CallOptions Options(CancellationToken cancellationToken) => new(_authMetadata, DateTime.UtcNow + _timeout, cancellationToken);
 
     private static SslClientAuthenticationOptions TlsOf(Uri endpoint, TlsCertificates certificates)
     {

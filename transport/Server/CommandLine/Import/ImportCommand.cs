@@ -30,7 +30,7 @@ internal sealed class ImportCommand(Terminal terminal)
 
     private readonly Option<string?> _certificate = new("--cert") { Description = "The client certificate to present to etcd (PEM or PFX)", HelpName = "FILE" };
     private readonly Option<string?> _key = new("--key") { Description = "The private key of --cert (PEM)", HelpName = "FILE" };
-    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "An etcd user with the root role, or with permission to read every key");
+    private readonly CredentialArguments _credentials = new(terminal, "ETCDCTL", "An etcd user with the root role, or with permission to read every key");
 
     private readonly Option<bool> _withoutLogins = new("--without-logins")
     {
@@ -55,7 +55,7 @@ internal sealed class ImportCommand(Terminal terminal)
     {
         Command command = new("import", "Copy keys, revisions, leases, users and roles from a running etcd to a backup file")
         {
-            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _login.PasswordFile, _withoutLogins, _timeout,
+            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _credentials.User, _credentials.PasswordFile, _withoutLogins, _timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -74,17 +74,17 @@ internal sealed class ImportCommand(Terminal terminal)
         string failure = $"nothing was imported from etcd at {endpoint.Authority}";
         try
         {
-            Login? login = _login.Read(parsed);
+            UserCredentials? credentials = _credentials.Read(parsed);
             TlsCertificates? certificates = endpoint.Scheme == "http" && !hasCertificates ? null : TlsCertificates.FromFiles(
                 parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key), parsed.GetValue(_keyPassword), terminal.Variable);
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
-            if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);
-            AuthImport logins = new(source, login);
-            ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await logins.RunAsync(cancellationToken).ConfigureAwait(false);
+            if (credentials is not null) await source.LogInAsync(credentials.User, credentials.Password, cancellationToken).ConfigureAwait(false);
+            AuthImport authImport = new(source, credentials);
+            ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await authImport.RunAsync(cancellationToken).ConfigureAwait(false);
             ImportResult result = await new EtcdImport(source, access, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
-            logins.Warnings.ForEach(terminal.Warn);
-            if (parsed.GetValue(_withoutLogins) && login is not null)
+            authImport.Warnings.ForEach(terminal.Warn);
+            if (parsed.GetValue(_withoutLogins) && credentials is not null)
                 terminal.Warn("the file has no users, so anyone can read and write the new cluster until you run 'dengine auth enable'");
             if (parsed.GetValue(_certificate) is not null && !access.RequiresAuthentication)
                 terminal.Warn("to require client certificates in the new cluster, set tls.enable_mtls on every node: a backup does not contain that setting");

@@ -151,7 +151,7 @@ internal sealed class LockCommand(Terminal terminal)
         start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
         if (!parsed.GetValue(_keepPassword))
         {
-            LoginArguments.RemovePassword(start.Environment);
+            CredentialArguments.RemovePassword(start.Environment);
             _ = start.Environment.Remove(KeyPassword.Variable);
         }
 

@@ -34,9 +34,9 @@ internal sealed class QuotaSubject
         command.Add(_kind);
         command.Add(_name);
         command.Add(_prefix);
-        Option<string> login = command.Options.OfType<Option<string>>().Single(static option => option.Name == "--user");
-        login.Arity = ArgumentArity.OneOrMore;
-        login.CustomParser = given => Users(given).Logins.FirstOrDefault() ?? LoginArguments.NoLogin;
+        Option<string> userOption = command.Options.OfType<Option<string>>().Single(static option => option.Name == "--user");
+        userOption.Arity = ArgumentArity.OneOrMore;
+        userOption.CustomParser = given => Users(given).Logins.FirstOrDefault() ?? CredentialArguments.NoCredentials;
         command.Validators.Add(given =>
         {
             if (ErrorOf(given) is { } mistake) given.AddError(mistake);

@@ -126,7 +126,7 @@ internal sealed class EntryChanges
     private ArchivedChange Describe(ArchivedChangeKind kind, CallerMark caller) =>
         new(kind, _history, _applier.AppliedIndex, DateTimeOffset.FromUnixTimeMilliseconds(_applier.DateMs))
         {
-            User = _applier.Access.State.FindLogin(caller.Login)?.Name,
+            User = _applier.Access.State.FindUserByLoginId(caller.LoginId)?.Name,
             IsByApplication = caller.Kind == CallerKind.Trusted && kind != ArchivedChangeKind.Expire,
         };
 }

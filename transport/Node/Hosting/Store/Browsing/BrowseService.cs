@@ -37,8 +37,8 @@ internal readonly struct BrowseService(StoreService service)
             // Permissions are read after the state, so that they are never older than the state.
             return store.Read(this, (root, browsing) =>
             {
-                (UserPermissions rights, KeyInterval[] readable) = browsing.RightsOf(caller);
-                return list(new StoreBrowser(root, rights, readable));
+                (UserPermissions permissions, KeyInterval[] readable) = browsing.PermissionsOf(caller);
+                return list(new StoreBrowser(root, permissions, readable));
             });
         }
         catch (ObjectDisposedException closed)
@@ -51,16 +51,16 @@ internal readonly struct BrowseService(StoreService service)
         }
     }
 
-    public KeyInterval[] ReadableBy(Caller caller) => RightsOf(caller).Readable;
+    public KeyInterval[] ReadableBy(Caller caller) => PermissionsOf(caller).Readable;
 
-    private (UserPermissions Rights, KeyInterval[] Readable) RightsOf(Caller caller)
+    private (UserPermissions Rights, KeyInterval[] Readable) PermissionsOf(Caller caller)
     {
         AccessState state = service.Access.State;
         CallerMark mark = caller.MarkIn(state);
-        UserPermissions rights = state.PermissionsOf(mark) ?? throw service.Access.Reject(caller, AccessCheckResult.Unauthenticated, StoreRequest.OfUser(Operation));
-        IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
+        UserPermissions permissions = state.PermissionsOf(mark) ?? throw service.Access.Reject(caller, AccessCheckResult.Unauthenticated, StoreRequest.OfUser(Operation));
+        IEnumerable<KeyRange> readable = permissions.MayRead(KeyRange.All)
             ? [KeyRange.All]
-            : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);
-        return (rights, [.. readable.Select(static keys => new KeyInterval(keys.Start, keys.IsSingleKey ? (byte[])[.. keys.Start.Span, 0] : keys.End))]);
+            : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(permissions.MayRead).Order(KeySet.Order);
+        return (permissions, [.. readable.Select(static keys => new KeyInterval(keys.Start, keys.IsSingleKey ? (byte[])[.. keys.Start.Span, 0] : keys.End))]);
     }
 }

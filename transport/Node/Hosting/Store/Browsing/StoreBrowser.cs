@@ -9,9 +9,9 @@ namespace DEngine.Store.Browsing;
 /// are.
 /// </summary>
 /// <param name="root">The state.</param>
-/// <param name="rights">The caller's permissions.</param>
+/// <param name="permissions">The caller's permissions.</param>
 /// <param name="intervals">The key ranges that the permissions allow the caller to read, ordered by their starts. They may overlap.</param>
-internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, KeyInterval[] intervals)
+internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissions, KeyInterval[] intervals)
 {
     private const int RowsMax = 50;
     private const int VersionsMax = 10;
@@ -30,7 +30,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
 
     public Listing<LeaseRow> Leases(long from)
     {
-        bool seesAll = rights.MayRead(KeyRange.All);
+        bool seesAll = permissions.MayRead(KeyRange.All);
         return Cut(root.Leases.From(from).Where(lease => seesAll || ReadableKeysOf(lease).Any()).Select(lease =>
         {
             LeaseInfo times = lease.ToInfo(root.Header.Clock);
@@ -92,7 +92,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
 
     private IEnumerable<Row> VersionsOf(byte[] key)
     {
-        Row? version = rights.MayRead(key.AsSpan()) ? TreeReader.Find(root.Tree, key) ?? TreeReader.Find(root.Deleted, key) : null;
+        Row? version = permissions.MayRead(key.AsSpan()) ? TreeReader.Find(root.Tree, key) ?? TreeReader.Find(root.Deleted, key) : null;
         for (; version is { } record; version = root.PreviousOf(record))
         {
             yield return record;
@@ -109,16 +109,16 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, K
             byte[] ending = new LockQueue(name: ""u8).KeyOf(lease.Id);
             foreach (byte[] key in lease.Keys.Where(key => key.AsSpan().EndsWith(ending)))
             {
-                if (!rights.MayRead(key.AsSpan()) || TreeReader.Find(root.Tree, key) is not { } record) continue;
+                if (!permissions.MayRead(key.AsSpan()) || TreeReader.Find(root.Tree, key) is not { } record) continue;
 
                 // The caller must be allowed to read the whole queue, because only the whole queue shows which key holds the lock.
                 var place = LockQueueEntry.Of(key.AsMemory(..^ending.Length), record);
-                if (rights.MayRead(new LockQueue(place.Name.Span).Keys)) yield return place;
+                if (permissions.MayRead(new LockQueue(place.Name.Span).Keys)) yield return place;
             }
         }
     }
 
-    private IEnumerable<byte[]> ReadableKeysOf(LeaseRecord lease) => lease.Keys.Where(key => rights.MayRead(key.AsSpan()));
+    private IEnumerable<byte[]> ReadableKeysOf(LeaseRecord lease) => lease.Keys.Where(key => permissions.MayRead(key.AsSpan()));
 
     /// <summary>Returns the row for a key, with a preview of its value. A long value may be on disk, and is not loaded for a preview.</summary>
     private KeyRow RowOf(Row record) => new(record.Key.ToArray(), Describe(record, record.ValueLength > ValueBytes ? 0 : PreviewBytes));

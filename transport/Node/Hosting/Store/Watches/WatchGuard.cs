@@ -42,7 +42,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     /// <summary>A revision that changes whenever users or roles change. Each watch then authorizes its caller again.</summary>
     public long AccessRevision => loop.Access.Published.Revision;
 
-    public AccessState Rights => loop.Access.Published;
+    public AccessState AccessState => loop.Access.Published;
 
     private string? WhyRejected => _isStopped ? NodeCondition.Stopped : condition.WhyRejected;
 

@@ -65,10 +65,10 @@ internal sealed class WatchHub : IDisposable
             Connection = context.Connection ?? OpenWatch.EmbeddedConnection,
             IsEvictable = !context.KeepsWatches,
             Origin = context.Caller.Origin,
-            Owner = Owner.Of(context.Caller, Guard.Rights),
+            Owner = Owner.Of(context.Caller, Guard.AccessState),
         };
         bool isOpen = _dispatcher.TryOpen(watch, _countMax)
-            || (context.Caller.IsAdministratorIn(Guard.Rights) && _dispatcher.TryOpen(watch, _countMax + WatchShares.Reserve));
+            || (context.Caller.IsAdministratorIn(Guard.AccessState) && _dispatcher.TryOpen(watch, _countMax + WatchShares.Reserve));
         return isOpen ? watch : throw new OverloadedException(
             $"This node has reached its limit of {_countMax} open watches. Close some watches, watch on another node, or increase "
             + "raft.watch.max_watcher_count.");
