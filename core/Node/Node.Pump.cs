@@ -62,7 +62,7 @@ public sealed partial class Node
         _promotion.Tick(now);
         _emptyMembers.Tick(mayBegin: mayPropose, now);
         Machines?.HandOverIfHalted(now);
-        _pages?.HandOverIfDamaged(now);
+        _pages?.HandOverIfCorrupted(now);
         Preference.Tick(_condition.Serves, _applier.Applied, now);
     }
 
@@ -230,7 +230,7 @@ public sealed partial class Node
             RetainedLogBytes = _freeSpace.RetainedLogBytes,
             BacklogRule = _freeSpace.BacklogRule,
             IsSaving = _saves.IsSaving,
-            IsStateDamaged = _pages is { IsDamaged: true },
+            IsStateCorrupted = _pages is { IsCorrupted: true },
             IsStateUnavailable = Machines is { HasHaltedDurableReplica: true },
             StateBytes = (_storeKeeper?.StateBytes ?? 0) + (Machines?.StateBytes ?? 0),
         },

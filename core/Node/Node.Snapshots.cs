@@ -69,9 +69,9 @@ public sealed partial class Node
             case SnapshotResult.ReadGoesOn:
                 _raft.OnSnapshotReadGoesOn(now);
                 break;
-            case SnapshotResult.Damaged damaged:
-                _raft.MaySendSnapshot(damaged.Request, 0, now);
-                _saves.OnSnapshotCorrupted(damaged.Request.Snapshot);
+            case SnapshotResult.Damaged corrupted:
+                _raft.MaySendSnapshot(corrupted.Request, 0, now);
+                _saves.OnSnapshotCorrupted(corrupted.Request.Snapshot);
                 break;
             case SnapshotResult.Scrubbed scrubbed:
                 if (!scrubbed.Step.DamagedSnapshot.IsNone) _saves.OnSnapshotCorrupted(scrubbed.Step.DamagedSnapshot);
@@ -132,7 +132,7 @@ public sealed partial class Node
     public void OnLogDamaged(long throughIndex, TimeSpan now)
     {
         _now = now;
-        _raft.OnLogDamaged(throughIndex);
+        _raft.OnLogCorrupted(throughIndex);
     }
 
     private void OnStoreJobDone(StoreJob job, TimeSpan now)

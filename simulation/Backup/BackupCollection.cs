@@ -80,7 +80,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         var file = new ArrayBufferWriter<byte>();
         var verifier = new SnapshotVerifier();
         LogPosition owed = node.Durable.Vouched;
-        bool hasBeginning = node.ReadTruth(copy).HasBeginning && !node.HasDamagedPage;
+        bool hasBeginning = node.ReadTruth(copy).HasBeginning && !node.HasCorruptedPage;
         string warning;
         try
         {
@@ -89,7 +89,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException rejection)
         {
-            if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasDamagedPage || node.Truth.Harm != default)) return;
+            if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasCorruptedPage || node.Truth.Corruption != default)) return;
             throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, but its backup fails: {rejection.Message}");
         }
 

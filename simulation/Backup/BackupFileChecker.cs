@@ -25,7 +25,7 @@ internal static class BackupFileChecker
     }
 
     /// <summary>Checks that corrupted copies of the backup are rejected. Every chunk is equally likely to be corrupted, however short it is.</summary>
-    public static void JudgeDamaged(Backup backup, Func<IStateMachine> createMachine, ref DeterministicRandom random)
+    public static void CheckCorrupted(Backup backup, Func<IStateMachine> createMachine, ref DeterministicRandom random)
     {
         SnapshotId id = Verify(backup, ref random);
         byte[] whole = backup.Bytes;
@@ -45,22 +45,22 @@ internal static class BackupFileChecker
 
         Judge([.. whole, 0], "with an extra byte after its end", ref random);
 
-        void Judge(byte[] damaged, string how, ref DeterministicRandom random)
+        void Judge(byte[] corrupted, string how, ref DeterministicRandom random)
         {
-            Backup wrong = backup with { Bytes = damaged };
+            Backup wrong = backup with { Bytes = corrupted };
             JudgeUnverified(wrong, how, ref random);
             JudgeUnrestored(wrong, how, id, createMachine());
         }
     }
 
-    public static void JudgeUnverified(Backup damaged, string how, ref DeterministicRandom random)
+    public static void JudgeUnverified(Backup corrupted, string how, ref DeterministicRandom random)
     {
-        if (Read(damaged.Bytes, ref random).IsWhole) throw new ViolationException($"BAK {damaged} verifies {how}");
+        if (Read(corrupted.Bytes, ref random).IsWhole) throw new ViolationException($"BAK {corrupted} verifies {how}");
     }
 
-    public static void JudgeUnrestored(Backup damaged, string how, SnapshotId id, IStateMachine machine)
+    public static void JudgeUnrestored(Backup corrupted, string how, SnapshotId id, IStateMachine machine)
     {
-        if (!IsRejected(damaged.Bytes, id, machine)) throw new ViolationException($"BAK {damaged} is restored {how}, or leaves files behind");
+        if (!IsRejected(corrupted.Bytes, id, machine)) throw new ViolationException($"BAK {corrupted} is restored {how}, or leaves files behind");
     }
 
     /// <summary>
@@ -91,10 +91,10 @@ internal static class BackupFileChecker
     /// Returns true if the restore rejects the file and leaves no files behind. This simulates a file that is corrupted after it was verified but before it is
     /// restored.
     /// </summary>
-    private static bool IsRejected(byte[] damaged, SnapshotId id, IStateMachine machine)
+    private static bool IsRejected(byte[] corrupted, SnapshotId id, IStateMachine machine)
     {
         using var disk = new SimulatedDisk();
-        using var source = new MemoryStream(damaged);
+        using var source = new MemoryStream(corrupted);
         try
         {
             BackupRestore.Restore(source, id, disk, "the directory", machine);

@@ -28,7 +28,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     public void Judge(Backup backup, bool meetsOld) => Within(backup, cluster =>
     {
         DeterministicRandom random = NextStream();
-        cluster.JudgeDamagedFiles();
+        cluster.CheckCorruptedFiles();
         int odd = cluster.VoterCount > 1 ? (int)random.Next(cluster.VoterCount) : -1;
         StartAllBut(cluster, odd);
         if (odd < 0)

@@ -75,7 +75,7 @@ internal sealed class RestoredCluster
     /// <summary>The number of nodes that form the cluster.</summary>
     public int VoterCount => _plan.NodeCount - _plan.Spares;
 
-    public void JudgeDamagedFiles() => BackupFileChecker.JudgeDamaged(_backup, CreateMachine, ref _random);
+    public void CheckCorruptedFiles() => BackupFileChecker.CheckCorrupted(_backup, CreateMachine, ref _random);
 
     /// <summary>
     /// Restores a node's directory, and simulates a power loss immediately afterwards. Half of the time, a power loss also interrupts an earlier attempt.

@@ -50,10 +50,10 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
     public void CorruptOne()
     {
         if (Select() is not { } node) return;
-        long before = node.DamageCount;
+        long before = node.CorruptionCount;
         if (node.Pages is null) CorruptSnapshots(node);
         else CorruptValues(node);
-        if (node.DamageCount > before) world.Contents.RecordMax(Quantity.CorruptedMembers, 1);
+        if (node.CorruptionCount > before) world.Contents.RecordMax(Quantity.CorruptedMembers, 1);
     }
 
     private void CorruptValues(SimulatedNode node)

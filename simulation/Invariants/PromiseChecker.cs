@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Invariants;
 /// (D1, E3, E4). The checker remembers every vote, so that a restart cannot hide a second one. A node that reports a different digest to its leader must treat
 /// it as an unresolved mismatch (S2).
 /// </summary>
-internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, CorruptedSnapshotChecker rotten, LimitsChecker limits)
+internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, CorruptedSnapshotChecker corruptedSnapshots, LimitsChecker limits)
 {
     private readonly Dictionary<(NodeIdentity Candidate, long Term), LogPosition> _candidateLogs = [];
     private readonly HashSet<(NodeIdentity Candidate, long Term)> _invited = [];
@@ -94,7 +94,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
     private DurableShadow DiskOf(int position) => checker.DiskOf(position);
 
-    private void JudgeChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => rotten.JudgeChunk(node.Id, chunk, bytes);
+    private void JudgeChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => corruptedSnapshots.JudgeChunk(node.Id, chunk, bytes);
 
     /// <summary>Checks that what a node supplies to repair a gap is exactly what precedes the entry after the gap (Y5).</summary>
     private void JudgeFill(Node node, in FillAnswer response, ReadOnlySpan<Entry> entries)

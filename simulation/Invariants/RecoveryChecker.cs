@@ -26,27 +26,27 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     /// <param name="node">The node's ID.</param>
     /// <param name="recovery">What the node recovered from its disk.</param>
     /// <param name="hasLostPower">Whether the node's machine has lost power since the node was last intact, other than after a clean shutdown.</param>
-    /// <param name="isHurt">Whether corruption has destroyed something that cannot be repaired.</param>
-    /// <param name="harm">What the oracle found in the node's directory.</param>
-    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastDamage harm)
+    /// <param name="isCorrupted">Whether corruption has destroyed something that cannot be repaired.</param>
+    /// <param name="corruptionKind">What the oracle found in the node's directory.</param>
+    public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isCorrupted, PastCorruption corruptionKind)
     {
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
         _hasChanged[position] = false;
-        JudgeClaim(position, node, recovery, hasLostPower, isHurt, harm);
+        JudgeClaim(position, node, recovery, hasLostPower, isCorrupted, corruptionKind);
     }
 
     /// <summary>Checks that any loss which a node reports at startup could really have happened.</summary>
-    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastDamage harm)
+    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isCorrupted, PastCorruption corruptionKind)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
 
         // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
         // record.
-        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastDamage.Life))
+        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !corruptionKind.HasFlag(PastCorruption.Life))
             throw new ViolationException($"REC {node} reports that it has lost entries, but its machine has not lost power");
-        if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
+        if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !excuses.ExcusesClaim(corruptionKind))
             throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 

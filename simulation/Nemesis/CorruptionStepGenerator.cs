@@ -56,8 +56,8 @@ internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world
         RegionRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
         do
         {
-            CorruptionKind harm = random.Chance(0.3) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
-            world.Perform(new DamageStep(node, roles[random.Next(roles.Length)], random.Chance(0.5) ? 0 : (int)random.Next(50), harm));
+            CorruptionKind corruptionKind = random.Chance(0.3) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
+            world.Perform(new DamageStep(node, roles[random.Next(roles.Length)], random.Chance(0.5) ? 0 : (int)random.Next(50), corruptionKind));
         }
         while (random.Chance(0.3));
         if (random.Chance(plan.Disk.Scrub is null ? 0.1 : 0.5)) return;

@@ -20,7 +20,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     private readonly PartLossGenerator _parts = new(plan, world);
     private readonly DirectoryStepGenerator _directories = new(plan, world);
     private readonly ForgeryGenerator _forgeries = new(plan, world);
-    private readonly CorruptionStepGenerator _damage = new(plan, world);
+    private readonly CorruptionStepGenerator _corruption = new(plan, world);
     private readonly LossGenerator _losses = new(plan, world);
     private readonly SuccessorCrashGenerator _successors = new(plan, world);
     private int? _wrong;
@@ -127,8 +127,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 // The node's earlier entries are synced, but those that it has acknowledged since are not.
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
                 return;
-            case Moment.Sending when MayRot(node) && random.Chance(0.7):
-                world.Perform(DrawRot(node, inSnapshots: true, ref random));
+            case Moment.Sending when MayCorrupt(node) && random.Chance(0.7):
+                world.Perform(GenerateCorruption(node, inSnapshots: true, ref random));
                 return;
             case Moment.Lacking when random.Chance(0.8):
                 // The current leader, which may have just been notified of the loss, receives what that node had sent before it restarted.
@@ -144,8 +144,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 RejectWrites(node, duration, ref random);
                 return;
             case Moment.Saved:
-                bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
-                DrawOfDisk(damages ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
+                bool corrupts = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
+                DrawOfDisk(corrupts ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
                 return;
             case Moment.Cleaning:
                 DrawInCleaning(node, duration, ref random);
@@ -179,7 +179,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     {
         ReadOnlySpan<FaultKind> kinds = [FaultKind.CrashAtName, FaultKind.CrashAtDisk, FaultKind.DiskFull, FaultKind.SyncError];
         if (random.Chance(0.3)) world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
-        else if (MayRot(node) && random.Chance(0.3)) world.Perform(DrawRot(node, inSnapshots: false, ref random));
+        else if (MayCorrupt(node) && random.Chance(0.3)) world.Perform(GenerateCorruption(node, inSnapshots: false, ref random));
         else DrawOfDisk(kinds[(int)random.Next(kinds.Length)], node, duration, ref random);
     }
 
@@ -337,11 +337,11 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 world.Perform(CorruptionStepGenerator.CrashAtName(node, DrawDown(ref random), ref random));
                 break;
             case FaultKind.Damage:
-                _damage.Perform(node, ref random);
+                _corruption.Perform(node, ref random);
                 break;
             case FaultKind.PartLoss:
                 if (!plan.Faults.RotsEverywhere) node = plan.Faults.RottingNode;
-                if (_losses.MayDamage(node)) _parts.Perform(node, DrawDown);
+                if (_losses.MayCorrupt(node)) _parts.Perform(node, DrawDown);
                 break;
             case FaultKind.DiskHang:
                 world.Perform(new DiskHangStep(node, duration, plan.Faults.HangsInParts ? (DiskPart)random.Next(3) : DiskPart.Whole));
@@ -364,9 +364,9 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 // A node that was cut off may have entries that no other node has.
                 int rotting = plan.Faults.RotsEverywhere ? node : plan.Faults.RottingNode;
                 if (plan.Faults.RotsAtEnd > 0 && _cutOff is { } alone && random.Chance(0.7)) rotting = alone;
-                if (!_losses.MayDamage(rotting)) break;
-                world.Perform(DrawRot(rotting, inSnapshots: false, ref random));
-                if (plan.Faults.RotsAgain) RotAgain(rotting, ref random);
+                if (!_losses.MayCorrupt(rotting)) break;
+                world.Perform(GenerateCorruption(rotting, inSnapshots: false, ref random));
+                if (plan.Faults.RotsAgain) CorruptAgain(rotting, ref random);
                 break;
         }
     }
@@ -379,23 +379,23 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Restarts a corrupted node, so that a startup finds some corruption, and more is added while it is being repaired.</summary>
-    private void RotAgain(int node, ref DeterministicRandom random)
+    private void CorruptAgain(int node, ref DeterministicRandom random)
     {
         bool seeksGaps = plan.Faults.RotsAtEnd > 0;
         for (long more = random.Between(seeksGaps ? 1 : 0, 2); more > 0; more--)
         {
             world.Perform(new CrashStep(node, Unsynced.Stays, random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
-            if (!seeksGaps || random.Chance(0.2)) world.Perform(DrawRot(node, inSnapshots: false, ref random));
+            if (!seeksGaps || random.Chance(0.2)) world.Perform(GenerateCorruption(node, inSnapshots: false, ref random));
         }
     }
 
-    private bool MayRot(int node) =>
-        plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode) && _losses.MayDamage(node);
+    private bool MayCorrupt(int node) =>
+        plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode) && _losses.MayCorrupt(node);
 
     /// <summary>
     /// Generates a corruption. In the order of a disk's contents, the snapshots come first and the end of the log comes last (<see cref="DiskFaults.Locate"/>).
     /// </summary>
-    private NodeStep DrawRot(int node, bool inSnapshots, ref DeterministicRandom random)
+    private NodeStep GenerateCorruption(int node, bool inSnapshots, ref DeterministicRandom random)
     {
         if (world.Nodes[node] is { Node: not null, Pages: { } pages } && pages.LocateValue(0) is not null && random.Chance(0.7))
         {

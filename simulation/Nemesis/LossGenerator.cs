@@ -29,7 +29,7 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
     /// Returns true if a node may be corrupted. Corruption by position affects several disks at once, so that they have to repair their gaps from each other.
     /// In runs where nodes are permanently lost or store no data, however, the other nodes must be able to do without this one.
     /// </summary>
-    public bool MayDamage(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
+    public bool MayCorrupt(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
 
     /// <summary>
     /// Makes a node unreachable for a long time, while so many of the others lose power that they cannot elect a leader. If nodes are already stuck like that,

@@ -19,9 +19,9 @@ internal sealed class DiskTruth
     private readonly int _repairBytesMax;
     private readonly NamedPages _pages;
 
-    public DiskTruth(SimulatedDisk disk, int mendBytesMax)
+    public DiskTruth(SimulatedDisk disk, int repairBytesMax)
     {
-        _repairBytesMax = mendBytesMax;
+        _repairBytesMax = repairBytesMax;
         Copy = VoteCopy.Read(disk);
         _pages = new NamedPages(disk);
         foreach (string name in disk.Shown())
@@ -111,7 +111,7 @@ internal sealed class DiskTruth
     /// </summary>
     public bool IsLogCorrupted => Log.Exists(IsBeyondRepair) || (BytesAfterEnd > 0 && IsCopyCorrupted);
 
-    public bool IsLifeHurt => Log.Exists(place => place.Role == RegionRole.Life && IsBeyondRepair(place));
+    public bool IsIncarnationRecordCorrupted => Log.Exists(place => place.Role == RegionRole.Life && IsBeyondRepair(place));
 
     /// <summary>
     /// Whether a state can be built from the directory: either a snapshot is readable, or the log has never been based on a snapshot and its first entry is

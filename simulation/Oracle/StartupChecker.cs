@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Oracle;
 /// to set the corrupted data aside.
 /// </summary>
 [Flags]
-internal enum PastDamage : byte
+internal enum PastCorruption : byte
 {
     None = 0,
     Log = 1,
@@ -36,19 +36,19 @@ internal enum PastDamage : byte
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="past">The corruption or data loss since the last completed startup that is no longer visible in the directory.</param>
-internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage past)
+internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorruption past)
 {
     /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
-    public PastDamage Harm { get; } =
-        past | (before.IsLogCorrupted ? PastDamage.Log : 0) | (before.IsSnapshotCorrupted ? PastDamage.Snapshot : 0) | (before.IsCopyCorrupted ? PastDamage.Copy : 0)
-        | (before.EndsInDoubt ? PastDamage.Doubt : 0) | (before.IsReachLost ? PastDamage.Reach : 0) | (before.IsLifeHurt ? PastDamage.Life : 0);
+    public PastCorruption Corruption { get; } =
+        past | (before.IsLogCorrupted ? PastCorruption.Log : 0) | (before.IsSnapshotCorrupted ? PastCorruption.Snapshot : 0) | (before.IsCopyCorrupted ? PastCorruption.Copy : 0)
+        | (before.EndsInDoubt ? PastCorruption.Doubt : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.Life : 0);
 
     /// <summary>
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
     /// together cover all of it.
     /// </summary>
-    public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
-        (Harm & (PastDamage.Log | PastDamage.Files | PastDamage.Reach)) != 0 || past.HasFlag(PastDamage.Snapshot)
+    public bool MayClaimCorruption(IReadOnlyList<LogPosition> owed) =>
+        (Corruption & (PastCorruption.Log | PastCorruption.Files | PastCorruption.Reach)) != 0 || past.HasFlag(PastCorruption.Snapshot)
         || (before.IsSnapshotCorrupted && !IsSnapshotInLog(owed));
 
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
     public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
-        if (!Harm.HasFlag(PastDamage.Files) && !Harm.HasFlag(PastDamage.Log | PastDamage.Copy)) throw Wrong($"does not start: {reason}");
+        if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy)) throw Wrong($"does not start: {reason}");
     }
 
     /// <param name="found">What the startup recovered.</param>
@@ -66,7 +66,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
     /// <param name="after">The data directory after the startup.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
-        if (Harm.HasFlag(PastDamage.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
+        if (Corruption.HasFlag(PastCorruption.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
             throw Wrong("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
         if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log whose owner it cannot know");
 
@@ -91,12 +91,12 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastDamage p
         // Also check the opposite direction, so that a bug in the oracle's own parser is noticed. A write that is torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
-        if (isAsWritten && !hasRecord && !(past != PastDamage.None && before.HasRecordOf(found.Log.Last)))
+        if (isAsWritten && !hasRecord && !(past != PastCorruption.None && before.HasRecordOf(found.Log.Last)))
             throw Wrong($"recovers entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskRegion> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
         if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, but has neither repaired nor marked {left}");
-        new StartupReportChecker(node, before, Harm, past).OnStarted(found, after);
+        new StartupReportChecker(node, before, Corruption, past).OnStarted(found, after);
     }
 
     /// <summary>Returns the owed entries whose latest record is readable, and that no later record has dropped or replaced.</summary>

@@ -14,17 +14,17 @@ namespace DEngine.Simulation.Oracle;
 /// </summary>
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
-/// <param name="harm">All corruption and data loss in the directory since the last completed startup.</param>
+/// <param name="corruptionKind">All corruption and data loss in the directory since the last completed startup.</param>
 /// <param name="past">The corruption or data loss that is no longer visible in the directory.</param>
-internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastDamage harm, PastDamage past)
+internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCorruption corruptionKind, PastCorruption past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)
     {
         LogRecovery report = found.Storage;
         if (found.Log.LastIndex > found.Log.Base.Index && report.LastPosition != found.Log.Last)
             throw Wrong($"reports that its log ends at {report.LastPosition}, but recovers one up to {found.Log.Last}");
-        if (harm == PastDamage.None) JudgeCounts(found);
-        if (past == PastDamage.None) JudgePlaces(report.Damage);
+        if (corruptionKind == PastCorruption.None) JudgeCounts(found);
+        if (past == PastCorruption.None) JudgePlaces(report.Damage);
         JudgeCommitted(found);
         JudgeLeft(found, after);
     }
@@ -49,9 +49,9 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastDa
     }
 
     /// <summary>Checks that the report does not point the operator to an intact region.</summary>
-    private void JudgePlaces(string damage)
+    private void JudgePlaces(string corruption)
     {
-        foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is corrupted at offset (\d+)"))
+        foreach (Match named in Regex.Matches(corruption, @"([\w.-]+) is corrupted at offset (\d+)"))
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
             DiskRegion? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
@@ -68,7 +68,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastDa
         if (before.Copy is not { } copy) return;
 
         // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
-        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && harm == PastDamage.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && corruptionKind == PastCorruption.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Wrong($"considers {report.Committed} entries committed; its vote copy has {copy.Committed}, and its log ends at {found.Log.Last}");

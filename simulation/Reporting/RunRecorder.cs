@@ -55,7 +55,7 @@ internal sealed class RunRecorder : IWorldWatcher
             case EventKind.Fault:
                 // This event belongs to the row that was just added for a step, or for the end of the safety phase.
                 break;
-            case EventKind.DeliverDamaged:
+            case EventKind.DeliverCorrupted:
                 _rows[^1] = _rows[^1] with { Kind = RowKind.Damaged };
                 break;
             default:

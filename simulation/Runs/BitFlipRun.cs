@@ -48,7 +48,7 @@ public static class BitFlipRun
             if (node.Node is not null) Crash(node, ref random);
             world.RunUntil(plan.SafetyPhase + TimeSpan.FromMilliseconds(200));
             Ending ending = Phases.Finish(world, plan);
-            if (ending.Verdict != RunVerdict.Passed || node.IsBroken || node.FindDamage() is not { Length: > 0 } left) return ending;
+            if (ending.Verdict != RunVerdict.Passed || node.IsBroken || node.FindCorruption() is not { Length: > 0 } left) return ending;
             return Ending.StuckIf($"ROT {node.Id} has restarted since a bit of {file} was flipped, but corruption remains: {left}");
         }
 
@@ -83,12 +83,12 @@ public static class BitFlipRun
 
     private static BitFlipOutcome WhatBecomesOf(SimulatedNode node)
     {
-        (DiskFinding finding, string damage) = node.TryStart();
+        (DiskFinding finding, string corruption) = node.TryStart();
         return finding switch
         {
             DiskFinding.Unusable => BitFlipOutcome.Refused,
-            DiskFinding.Damaged => BitFlipOutcome.FetchedBack,
-            _ => damage.Length == 0 ? BitFlipOutcome.Harmless : BitFlipOutcome.PutRight,
+            DiskFinding.Corrupted => BitFlipOutcome.FetchedBack,
+            _ => corruption.Length == 0 ? BitFlipOutcome.Harmless : BitFlipOutcome.PutRight,
         };
     }
 }

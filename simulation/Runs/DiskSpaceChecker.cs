@@ -90,7 +90,7 @@ internal static class DiskSpaceChecker
         if (!raft.IsLeader || node.Disk.Shown().FirstOrDefault(PageName.IsScratch) is not { } scratch) return null;
         foreach (PeerProgress peer in raft.Peers)
         {
-            if (peer.Match < raft.Log.LastIndex || world.Nodes[(int)peer.Id.Value - 1].MayMeetDamage) return null;
+            if (peer.Match < raft.Log.LastIndex || world.Nodes[(int)peer.Id.Value - 1].MayEncounterCorruption) return null;
         }
 
         return $"keeps {scratch}, although no peer lacks anything";

@@ -145,23 +145,23 @@ internal static class LeftoverChecker
     {
         if (node.DiskWorker.DroppedBefore != first) return "";
         var highest = new Dictionary<string, long>();
-        string lastMending = "";
-        bool hasHadDamage = node.IsCorrupted;
+        string lastRepair = "";
+        bool wasCorrupted = node.IsCorrupted;
         using SimulatedDisk copy = node.Disk.Copy();
         LogInspection log = LogInspection.Read(copy, (in LoggedRecord record) =>
         {
             if (record.IsEntry) highest[record.File] = Math.Max(highest.GetValueOrDefault(record.File), record.Position.Index);
 
             // A lost end or header leaves no record that shows where its recovery began.
-            hasHadDamage |= record.IsLost;
-            if (record.IsFill || (hasHadDamage && record.Recovery == RecoveryReason.None)) lastMending = record.File;
+            wasCorrupted |= record.IsLost;
+            if (record.IsFill || (wasCorrupted && record.Recovery == RecoveryReason.None)) lastRepair = record.File;
         });
         if (log.Damage.Length > 0 || log.FirstIndex != first) return "";
         string[] old = [.. log.Segments.SkipLast(1).TakeWhile(segment => highest.GetValueOrDefault(segment) < first)];
 
         // A corrupted region is kept as long as the record that repaired it, or that declares that nothing is missing. That record's segment may have been the
         // active one when the log was compacted (seeds 601599, 885).
-        if (old.Length < 2 || string.CompareOrdinal(old[^1], lastMending) <= 0) return "";
+        if (old.Length < 2 || string.CompareOrdinal(old[^1], lastRepair) <= 0) return "";
         return $"keeps {string.Join(" and ", old)}, whose entries end with {highest.GetValueOrDefault(old[^1])}; the log begins with {first}";
     }
 }

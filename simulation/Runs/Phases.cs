@@ -128,8 +128,8 @@ internal static class Phases
         world.Divergence.JudgeEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
         if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
-        string rotten = ScrubChecker.FindCorruption(world, plan);
-        if (rotten.Length > 0) return rotten;
+        string corruption = ScrubChecker.FindCorruption(world, plan);
+        if (corruption.Length > 0) return corruption;
         return Operate(world, plan, bound, quiet);
     }
 

@@ -16,20 +16,20 @@ internal static class ScrubChecker
     public static string FindCorruption(SimulatedWorld world, RunPlan plan)
     {
         if (plan.Disk.Scrub is not { } limits) return "";
-        SimulatedNode[] rotten =
+        SimulatedNode[] corrupted =
             [.. world.Nodes.ToArray().Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !WaitsOutside(node))];
         double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
-        if (rotten.Length == 0) return FindSkipped(world, bound);
-        if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(rotten, node => node.HasScrubbed)))
+        if (corrupted.Length == 0) return FindSkipped(world, bound);
+        if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(corrupted, node => node.HasScrubbed)))
         {
-            IEnumerable<string> late = rotten.Where(node => !node.HasScrubbed).Select(node => $"{node.Id}");
+            IEnumerable<string> late = corrupted.Where(node => !node.HasScrubbed).Select(node => $"{node.Id}");
             return $"LIVE the scrub of {string.Join(", ", late)} has not covered all data within {bound.TotalSeconds:F3} s: {Phases.Describe(world)}";
         }
 
         // A snapshot that replaces the corrupted data may still be in transit.
         world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 40));
-        foreach (SimulatedNode node in rotten)
+        foreach (SimulatedNode node in corrupted)
         {
             if (node.Node is null) continue;
             DiskTruth truth = node.ReadTruth(node.Disk);
@@ -40,14 +40,14 @@ internal static class ScrubChecker
                 return $"SCRUB {node.Id} has reread all its data on disk, but corruption remains: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has reread all its data on disk, but has missed {missed}";
-            if (node.Pages?.FindCorruptedPage() is { Length: > 0 } page && (!node.HasLostValue || CanBeMended(node)))
+            if (node.Pages?.FindCorruptedPage() is { Length: > 0 } page && (!node.HasLostValue || CanBeRepaired(node)))
                 return $"SCRUB {node.Id} has reread all its data on disk, but still uses the corrupted {page}";
         }
 
         return "";
 
         // A node postpones receiving a new state while the other nodes are not a quorum without it.
-        bool CanBeMended(SimulatedNode node) => world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
+        bool CanBeRepaired(SimulatedNode node) => world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
             && Array.Exists(others, other => !other.IsWitness && !other.HasLostValue && world.Members.IsVoter(other.Id))
             && (world.Members.IsQuorum(voter => Array.Exists(others, other => other.Id == voter)) || !world.Members.IsQuorum(voter => voter != node.Id));
 

@@ -11,8 +11,8 @@ internal sealed partial class SimulatedWorld
     {
         switch (step)
         {
-            case NamedDamageStep damage:
-                node.DamageNamed(damage);
+            case NamedDamageStep corruption:
+                node.CorruptNamed(corruption);
                 return true;
             case DiskResumeStep resume:
                 node.Hang(resume.Part, TimeSpan.Zero);

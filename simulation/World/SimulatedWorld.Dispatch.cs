@@ -32,7 +32,7 @@ internal sealed partial class SimulatedWorld
             return;
         }
 
-        bool isFrame = happened.Kind is EventKind.Deliver or EventKind.DeliverDamaged;
+        bool isFrame = happened.Kind is EventKind.Deliver or EventKind.DeliverCorrupted;
         if (isFrame && Network.Loses(happened)) return;
         if (!node.TakesIn(happened))
         {
@@ -60,9 +60,9 @@ internal sealed partial class SimulatedWorld
             EndProcess(node, Unsynced.Stays, node.DownTime());
             OnMoment(node, Moment.Ended);
         }
-        catch (StorageDamagedException damage)
+        catch (StorageDamagedException corruption)
         {
-            if (!node.MayMeetDamage) throw new ViolationException($"PAGE {node.Id} exits because of corruption where there is none: {damage.Message}");
+            if (!node.MayEncounterCorruption) throw new ViolationException($"PAGE {node.Id} exits because of corruption where there is none: {corruption.Message}");
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin);
         }
         catch (StateDivergedException diverged)
@@ -133,9 +133,9 @@ internal sealed partial class SimulatedWorld
                 Watcher?.OnArrived(Queue.Now, happened.Number);
                 node.OnFrame(happened.From, happened.Frame!);
                 break;
-            case EventKind.DeliverDamaged:
+            case EventKind.DeliverCorrupted:
                 Watcher?.OnLost(Queue.Now, happened.Number);
-                node.OnDamagedFrame(happened.From, happened.Frame!);
+                node.OnCorruptedFrame(happened.From, happened.Frame!);
                 break;
             case EventKind.PeerResets:
                 node.Suspect(IdOf(happened.From));

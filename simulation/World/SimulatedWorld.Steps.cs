@@ -148,14 +148,14 @@ internal sealed partial class SimulatedWorld
                 node.LimitFreeSpace(full.Room);
                 Queue.After(full.Duration, new SimulationEvent(EventKind.RoomAgain, Number: node.Position));
                 return true;
-            case BitRotStep rot:
-                node.CorruptSyncedData(rot.Where, rot.Bytes, rot.IsInValue);
+            case BitRotStep bitRot:
+                node.CorruptSyncedData(bitRot.Where, bitRot.Bytes, bitRot.IsInValue);
                 return true;
             case BadSectorStep sector:
                 node.AddBadSector(sector.Value, sector.Bytes);
                 return true;
-            case DamageStep damage:
-                node.Damage(damage);
+            case DamageStep corruption:
+                node.Corrupt(corruption);
                 return true;
             case EchoStep echo:
                 Network.Echo(echo);

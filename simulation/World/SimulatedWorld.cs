@@ -92,7 +92,7 @@ internal sealed partial class SimulatedWorld
         Checker.HasBeenTold = Directories.HasBeenTold;
         Checker.HasLongBeenEmpty = HasLongBeenEmpty;
         Checker.IsGivenUp = id => Nodes[(int)id.Value - 1].IsGivenUp;
-        Promises = new PromiseChecker(Checker, Directories, Rotten, Limits);
+        Promises = new PromiseChecker(Checker, Directories, CorruptedSnapshots, Limits);
         Memberships = new MembershipChecker(Checker, plan.NodeCount, plan.Node.Raft.LearnerLagMax);
         Replacements = new ReplacementChecker(Checker);
         Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
@@ -150,7 +150,7 @@ internal sealed partial class SimulatedWorld
 
     public LockHolders Holders { get; }
 
-    public CorruptedSnapshotChecker Rotten { get; } = new();
+    public CorruptedSnapshotChecker CorruptedSnapshots { get; } = new();
 
     public DivergenceChecker Divergence { get; }
 

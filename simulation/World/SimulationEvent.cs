@@ -9,7 +9,7 @@ internal enum EventKind : byte
     Deliver,
 
     /// <summary>Like <see cref="Deliver"/>, but the frame was corrupted in transit, and must be rejected.</summary>
-    DeliverDamaged,
+    DeliverCorrupted,
 
     /// <summary>The disk of <c>Node</c> has finished its current step.</summary>
     DiskDone,

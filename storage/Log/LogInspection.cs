@@ -84,19 +84,19 @@ public sealed record LogInspection
 
         // Read the copy before the log, because the node may be running, and a log only grows. A read that overlaps a write is not corruption, so it is
         // retried.
-        bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.Exists;
-        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged, KeepsPayloads = false };
-        string damage;
+        bool isCopyCorrupted = (copy.Read() ?? copy.Read()) is null && copy.Exists;
+        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyCorrupted, KeepsPayloads = false };
+        string corruption;
         try
         {
             replay.Run(FindNeeded(disk, copy.Reach, sequences));
             if (!copy.Exists) throw LogErrors.CopyGone();
             if (copy.Contradicts(replay.HardState)) throw LogErrors.TwoVotes(replay.HardState, copy.Newest);
-            damage = LogErrors.Of(replay);
+            corruption = LogErrors.Of(replay);
         }
         catch (StorageDamagedException found)
         {
-            damage = found.Message;
+            corruption = found.Message;
         }
 
         return new LogInspection
@@ -108,7 +108,7 @@ public sealed record LogInspection
             HardState = replay.HardState.IsOlderThan(copy.Newest) ? copy.Newest : replay.HardState,
             End = (SegmentName.Of(Math.Max(1, replay.End.Sequence)), replay.End.Offset),
             TornBytes = replay.TornBytes,
-            Damage = damage,
+            Damage = corruption,
             Repairable = replay.Repairs.Count + replay.Headers.Count,
             Recovery = replay.Life.Recovery,
         };

@@ -24,18 +24,18 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
     /// <summary>Finds the segment to continue in. Returns false if all segments have been read.</summary>
     /// <param name="closed">The segments that are no longer written to, in order.</param>
     /// <param name="open">The durable part of the segment that is being written to.</param>
-    /// <param name="damaged">The segments that are known to be corrupted.</param>
+    /// <param name="corrupted">The segments that are known to be corrupted.</param>
     /// <param name="segment">The segment that was found.</param>
-    public bool TryFind(List<SegmentSummary> closed, SegmentSummary open, HashSet<long> damaged, out SegmentSummary segment)
+    public bool TryFind(List<SegmentSummary> closed, SegmentSummary open, HashSet<long> corrupted, out SegmentSummary segment)
     {
         foreach (SegmentSummary candidate in closed)
         {
             segment = candidate;
-            if (IsAhead(candidate, damaged)) return true;
+            if (IsAhead(candidate, corrupted)) return true;
         }
 
         segment = open;
-        return IsAhead(open, damaged);
+        return IsAhead(open, corrupted);
     }
 
     /// <summary>Continues reading a segment.</summary>
@@ -101,8 +101,8 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    private bool IsAhead(SegmentSummary segment, HashSet<long> damaged) =>
-        !damaged.Contains(segment.Sequence) && (segment.Sequence > _at.Sequence || (segment.Sequence == _at.Sequence && _at.Offset < segment.End));
+    private bool IsAhead(SegmentSummary segment, HashSet<long> corrupted) =>
+        !corrupted.Contains(segment.Sequence) && (segment.Sequence > _at.Sequence || (segment.Sequence == _at.Sequence && _at.Offset < segment.End));
 
     /// <summary>
     /// Reads records until an offset is reached or the segment ends. Everything here was synced, so nothing can be torn.
@@ -122,9 +122,9 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             if (!isSound)
             {
                 var place = new RecordLocation(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, options.MendBytesMax);
-                RecordCorruption damage = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
+                RecordCorruption corruption = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
                 wrong = repair;
-                return damage == RecordCorruption.Bit;
+                return corruption == RecordCorruption.Bit;
             }
 
             // The record after a region that is marked as lost is chained to the records that were there before.

@@ -33,7 +33,7 @@ public sealed partial class WriteAheadLog
         // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
-        bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
+        bool isMissed = replay.IsCorrupted && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogIncarnation life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
@@ -58,7 +58,7 @@ public sealed partial class WriteAheadLog
 
         // A later startup does not trust the vote in a guessed header.
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
-        bool isNews = life != replay.Life || replay.IsDamaged != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
+        bool isNews = life != replay.Life || replay.IsCorrupted != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
@@ -74,9 +74,9 @@ public sealed partial class WriteAheadLog
         MarkLost(replay.Lost, replay.End);
         _lossNote.Remove();
         int repairs = replay.Repairs.Count + replay.Headers.Count;
-        string damage = LogErrors.Of(replay);
+        string corruption = LogErrors.Of(replay);
         return new LogRecovery(
-            hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
+            hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, corruption, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed)
         {
             CompleteThroughBeforeTruncation = replay.WholeBeforeCut,
@@ -113,7 +113,7 @@ public sealed partial class WriteAheadLog
     {
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogErrors.Gone(_hardStates.Newest);
         if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogErrors.GoneWithCopy();
-        _life = default(LogIncarnation).Next(_options, isDamaged: false, hasFailed: false);
+        _life = default(LogIncarnation).Next(_options, isCorrupted: false, hasFailed: false);
         _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole, default);
         _files.SyncDirectory();
         _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _life, IsRecycled: false, _options.Owner));
@@ -140,7 +140,7 @@ public sealed partial class WriteAheadLog
     /// <param name="copy">The copy's term and vote, or null if a part of the copy cannot be read.</param>
     private HardState Newer(LogReplay replay, HardState? copy)
     {
-        if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogErrors.HardState(replay.Damages[0]);
+        if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogErrors.HardState(replay.Corruptions[0]);
         HardState newest = _hardStates.Newest;
         if (_hardStates.Contradicts(replay.HardState)) throw LogErrors.TwoVotes(replay.HardState, newest);
         return replay.HardState.IsOlderThan(newest) ? newest : replay.HardState;
@@ -152,7 +152,7 @@ public sealed partial class WriteAheadLog
     /// </summary>
     private long CommittedIn(LogReplay replay, LogIncarnation life)
     {
-        bool isWhole = !replay.IsDamaged && !replay.IsTailLost && replay.Damages.Count == 0;
+        bool isWhole = !replay.IsCorrupted && !replay.IsTailLost && replay.Corruptions.Count == 0;
         long last = replay.Entries.IsEmpty ? 0 : replay.Entries[^1].Index;
         if (!isWhole || life.Recovery is not (RecoveryReason.None or RecoveryReason.UnsyncedLost)) return 0;
         return Math.Min(_hardStates.Committed, Math.Max(last, replay.DroppedBefore - 1));

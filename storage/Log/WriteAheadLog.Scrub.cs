@@ -12,7 +12,7 @@ namespace DEngine.Storage.Wal;
 /// </content>
 public sealed partial class WriteAheadLog
 {
-    private readonly HashSet<long> _damaged = [];
+    private readonly HashSet<long> _corrupted = [];
     private readonly LogScrub _scrub;
 
     /// <summary>
@@ -28,9 +28,9 @@ public sealed partial class WriteAheadLog
         {
             // A repair syncs, so wait for a background sync first.
             open.WaitForSync();
-            bool isAhead = _scrub.TryFind(_closed, Durable(open), _damaged, out SegmentSummary segment);
+            bool isAhead = _scrub.TryFind(_closed, Durable(open), _corrupted, out SegmentSummary segment);
             ScrubStep step = isAhead ? _scrub.Step(segment, segment.Sequence == open.Sequence, bytesMax) : EndPass();
-            if (step.Damage.Length > 0) _damaged.Add(segment.Sequence);
+            if (step.Damage.Length > 0) _corrupted.Add(segment.Sequence);
             return step with { DropThrough = TryIsolate(isNews: step.Damage.Length > 0 || step.EndsPass) };
         }
         catch (DiskFullException)
@@ -55,8 +55,8 @@ public sealed partial class WriteAheadLog
     private ScrubStep EndPass()
     {
         _scrub.Begin();
-        bool isMended = _hardStates.Repair();
-        return new ScrubStep(2 * HardStateFile.SlotBytes, EndsPass: true, isMended ? $"{HardStateFile.Name}, the copy of the term and vote" : "");
+        bool isRepaired = _hardStates.Repair();
+        return new ScrubStep(2 * HardStateFile.SlotBytes, EndsPass: true, isRepaired ? $"{HardStateFile.Name}, the copy of the term and vote" : "");
     }
 
     private long TryIsolate(bool isNews)
@@ -73,7 +73,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>Whether a segment is corrupted, or has to be dropped for a corrupted segment to be dropped.</summary>
-    private bool IsToLeave(SegmentSummary segment) => _damaged.Count > 0 && segment.Sequence <= _gaps.LastToRemove(_damaged.Max());
+    private bool IsToLeave(SegmentSummary segment) => _corrupted.Count > 0 && segment.Sequence <= _gaps.LastToRemove(_corrupted.Max());
 
     /// <summary>
     /// Returns the highest index that keeps a segment in the log. Superseded entries, whose indexes the log may never reach again, do not keep a corrupted
@@ -88,9 +88,9 @@ public sealed partial class WriteAheadLog
     /// <returns>The last entry that has to leave the log before the segment can be dropped, or 0 if there is none or it has already been reported.</returns>
     private long Isolate(bool isNews)
     {
-        if (_damaged.Count == 0) return 0;
+        if (_corrupted.Count == 0) return 0;
         OpenSegment open = Usable();
-        if (_gaps.LastToRemove(_damaged.Max()) >= open.Sequence) open = Rotate(open);
+        if (_gaps.LastToRemove(_corrupted.Max()) >= open.Sequence) open = Rotate(open);
         long highest = 0;
         foreach (SegmentSummary segment in _closed)
         {

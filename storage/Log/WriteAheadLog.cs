@@ -218,7 +218,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             SyncSegment(segment);
             _files.Drop([.. _closed.GetRange(0, dropped).Select(closed => closed.Sequence)]);
             _closed.RemoveRange(0, dropped);
-            _damaged.RemoveWhere(sequence => sequence < firstNeeded);
+            _corrupted.RemoveWhere(sequence => sequence < firstNeeded);
             _gaps.Drop(firstNeeded);
             if (IsDead(segment, index)) DropSegments(Rotate(segment), index);
         }

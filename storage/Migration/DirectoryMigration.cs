@@ -58,11 +58,11 @@ internal static class DirectoryMigration
             Write(disk, staged, owner, log);
             staged.Commit();
         }
-        catch (InvalidDataException damage)
+        catch (InvalidDataException corruption)
         {
             staged.Clear();
             throw new StorageDamagedException(
-                $"This data directory from release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with "
+                $"This data directory from release 0.1.0-preview cannot be migrated: {corruption.Message}. Its files are unchanged. Run the cluster with "
                 + "0.1.0-preview, which repairs corruption, until this node has saved a new snapshot, and then start the newer release again. "
                 + $"Alternatively, do the following. {ResetAdvice.Text}");
         }

@@ -82,14 +82,14 @@ internal sealed class OldSegment : IDisposable
     public void ThrowUnlessTailIsTorn()
     {
         int length = RecordAt(Offset, out uint difference).Length;
-        bool isDamaged = difference != 0 && (uint.IsPow2(difference) || FlippedBit.Find(length - sizeof(uint), difference) >= 0);
-        for (long offset = Offset; !isDamaged && offset < _reader.Length; offset += Alignment)
+        bool isCorrupted = difference != 0 && (uint.IsPow2(difference) || FlippedBit.Find(length - sizeof(uint), difference) >= 0);
+        for (long offset = Offset; !isCorrupted && offset < _reader.Length; offset += Alignment)
         {
             ReadOnlySpan<byte> later = RecordAt(offset, out difference);
-            isDamaged = !later.IsEmpty && difference == 0 && Int64(later, 32) > AddressOf(Offset);
+            isCorrupted = !later.IsEmpty && difference == 0 && Int64(later, 32) > AddressOf(Offset);
         }
 
-        if (isDamaged) throw new InvalidDataException($"{Name} is corrupted at offset {Offset}");
+        if (isCorrupted) throw new InvalidDataException($"{Name} is corrupted at offset {Offset}");
     }
 
     public void Dispose() => _file.Dispose();

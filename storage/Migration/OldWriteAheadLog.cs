@@ -39,7 +39,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
 
         // A lost record may have been the one that dropped the earlier segments.
         if (sequences[0] > replay.FirstNeeded && !replay.HasLostRecords) throw new InvalidDataException($"{SegmentName.Of(sequences[0] - 1)} is missing");
-        RecoveryReason recovery = replay.Life.Next(options, isDamaged: false, hasFailed: false).Recovery;
+        RecoveryReason recovery = replay.Life.Next(options, isCorrupted: false, hasFailed: false).Recovery;
         return new OldLogEnd(replay.HardState.IsOlderThan(copy) ? copy : replay.HardState, recovery, replay.DroppedBefore);
     }
 

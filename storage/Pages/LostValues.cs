@@ -13,7 +13,7 @@ internal sealed class LostValues
     private readonly AddressTable<Place> _lost = new(), _repaired = new();
 
     /// <summary>One lost value and a description of its location, or null if no value is lost.</summary>
-    public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.All.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
+    public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.All.FirstOrDefault() is { } lost ? (lost.Record, lost.Corruption) : null;
 
     /// <summary>The rows whose values are still lost.</summary>
     public IEnumerable<Row> Records => _lost.All.Select(static lost => lost.Record);
@@ -21,13 +21,13 @@ internal sealed class LostValues
     public int Count => _lost.Count;
 
     /// <summary>The size of the repaired values that came from peers. Those that came from memory are limited by the cache.</summary>
-    public long RepairedBytes => _repaired.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
+    public long RepairedBytes => _repaired.All.Where(static repaired => repaired.IsFromPeer).Sum(static repaired => Page.BytesOf(repaired.Record));
 
-    public void Add(in Row record, Page page, string damage) => _ = _lost.TryAdd(record.Address, new Place(record, page, damage));
+    public void Add(in Row record, Page page, string corruption) => _ = _lost.TryAdd(record.Address, new Place(record, page, corruption));
 
     /// <summary>Keeps a copy of a value that is missing from its page, until the page is rewritten.</summary>
     public void AddRepaired(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
-        _ = _repaired.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
+        _ = _repaired.TryAdd(record.Address, new Place(record, page, Corruption: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
 
@@ -70,5 +70,5 @@ internal sealed class LostValues
 
     private static bool HasIn(AddressTable<Place> table, Page page) => table.Count > 0 && table.All.Any(place => place.Page == page);
 
-    private sealed record Place(Row Record, Page Page, string Damage, ReadOnlyMemory<byte> Value = default, bool IsFromPeer = false);
+    private sealed record Place(Row Record, Page Page, string Corruption, ReadOnlyMemory<byte> Value = default, bool IsFromPeer = false);
 }

@@ -134,7 +134,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// there is a newer checkpoint.
     /// </summary>
     private bool IsKept(LogPosition last) => disk.Exists(SnapshotName.Of(last))
-        || (disk.Exists(SnapshotName.Damaged(last)) && !Checkpoints.Keys.Any(other => other.Index > last.Index && disk.Exists(SnapshotName.Of(other))));
+        || (disk.Exists(SnapshotName.Corrupted(last)) && !Checkpoints.Keys.Any(other => other.Index > last.Index && disk.Exists(SnapshotName.Of(other))));
 
     private bool IsNamed(long page) =>
         Checkpoints.Values.Any(pages => pages.ContainsKey(page)) || Writing?.Pages.Exists(listed => listed.Head.Number == page) == true;

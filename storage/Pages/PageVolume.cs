@@ -243,7 +243,7 @@ internal sealed class PageVolume : IValueStore
 
     private string Lose(in Row record, Page page) => Lose(record, page, $"{PageName.Of(page.Number)} is missing, or is corrupted at {PlaceOf(record, page)}");
 
-    private string Lose(in Row record, Page page, string damage)
+    private string Lose(in Row record, Page page, string corruption)
     {
         // The next checkpoint records the corruption. It also forgets a version that has died in the meantime, which a reader of an older state may report
         // here.
@@ -251,8 +251,8 @@ internal sealed class PageVolume : IValueStore
 
         // The next read reopens the file, which an operator may have restored.
         _files.Reads.Close(page.Number);
-        Lost.Add(record, page, damage);
+        Lost.Add(record, page, corruption);
         if (isNews) WantsSave = true;
-        return damage;
+        return corruption;
     }
 }

@@ -71,7 +71,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         foreach (string name in names.Any(static name => PageName.TryParse(name, out _)) ? names : [])
         {
             // If a position has both an intact and a corrupted file, the intact one is listed last.
-            if (SnapshotName.TryParse(name, out LogPosition last) || SnapshotName.TryParseDamaged(name, out last)) Remember(last, ReadManifest(name));
+            if (SnapshotName.TryParse(name, out LogPosition last) || SnapshotName.TryParseCorrupted(name, out last)) Remember(last, ReadManifest(name));
         }
 
         files.Open();
@@ -83,7 +83,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     public IReadOnlyList<SnapshotId> ListSetAside() => SetAsideFiles.ListSetAside();
 
     public SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) =>
-        LoadWithPages(SetAsideFiles.LoadSetAside, SnapshotName.Damaged(snapshot.Last), snapshot, restore);
+        LoadWithPages(SetAsideFiles.LoadSetAside, SnapshotName.Corrupted(snapshot.Last), snapshot, restore);
 
     public void Reinstate(SnapshotId snapshot) => SetAsideFiles.Reinstate(snapshot);
 

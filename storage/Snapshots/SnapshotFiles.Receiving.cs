@@ -100,7 +100,7 @@ public sealed partial class SnapshotFiles
     /// <inheritdoc/>
     public void Keep(SnapshotId snapshot)
     {
-        if (_undecided.Remove(snapshot.Last)) SetAsideDamagedBefore(snapshot.Last);
+        if (_undecided.Remove(snapshot.Last)) SetAsideCorruptedBefore(snapshot.Last);
     }
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ public sealed partial class SnapshotFiles
     /// </summary>
     private const int FurtherScrubsMax = 3;
 
-    private readonly HashSet<LogPosition> _damaged = [];
+    private readonly HashSet<LogPosition> _corrupted = [];
     private ScrubbedSnapshot? _scrubbed;
     private long _scrubbedThrough;
     private int _scrubsLeft;
@@ -59,7 +59,7 @@ public sealed partial class SnapshotFiles
         if (_scrubbedThrough == 0) _scrubsLeft = kept.Count + FurtherScrubsMax;
         foreach (LogPosition last in kept)
         {
-            if (last.Index <= _scrubbedThrough || _damaged.Contains(last)) continue;
+            if (last.Index <= _scrubbedThrough || _corrupted.Contains(last)) continue;
             if (_scrubsLeft-- == 0) break;
             _scrubbedThrough = last.Index;
             try
@@ -93,7 +93,7 @@ public sealed partial class SnapshotFiles
     private StorageDamagedException Isolate(LogPosition last, long offset)
     {
         string name = SnapshotName.Of(last);
-        _damaged.Add(last);
+        _corrupted.Add(last);
         DropSent(last);
         if (_scrubbed?.Last == last) EndScrub();
         if (IsNewest(last)) return LogErrors.NewestSnapshot(name, offset, last.Index);
@@ -105,11 +105,11 @@ public sealed partial class SnapshotFiles
     private bool IsNewest(LogPosition last) => !List().Exists(other => other.Index > last.Index && !_undecided.Contains(other));
 
     /// <summary>Sets aside the corrupted snapshots before a position. They are no longer needed once the log depends on a newer, durable snapshot.</summary>
-    private void SetAsideDamagedBefore(LogPosition last)
+    private void SetAsideCorruptedBefore(LogPosition last)
     {
         foreach (LogPosition other in List())
         {
-            if (other.Index < last.Index && _damaged.Contains(other)) TrySetAside(other);
+            if (other.Index < last.Index && _corrupted.Contains(other)) TrySetAside(other);
         }
     }
 
@@ -122,7 +122,7 @@ public sealed partial class SnapshotFiles
         catch (DiskFullException)
         {
             // There is no disk space for the rename. The file keeps its name and stays marked as corrupted until the next snapshot.
-            _damaged.Add(last);
+            _corrupted.Add(last);
         }
     }
 

@@ -18,7 +18,7 @@ public sealed partial class SnapshotFiles
     /// <inheritdoc/>
     public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
     {
-        if (_damaged.Contains(snapshot.Last)) return 0;
+        if (_corrupted.Contains(snapshot.Last)) return 0;
         if (_sent is null || _sent.Id != snapshot)
         {
             if (_sent is not null) _marks[_sent.Id.Last] = _sent.Mark;

@@ -108,17 +108,17 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         var found = new List<SnapshotId>();
         foreach (string name in names)
         {
-            if (SnapshotName.TryParseDamaged(name, out LogPosition last) && !names.Contains(SnapshotName.Of(last))) found.Add(new SnapshotId(last, 1, 0));
+            if (SnapshotName.TryParseCorrupted(name, out LogPosition last) && !names.Contains(SnapshotName.Of(last))) found.Add(new SnapshotId(last, 1, 0));
         }
 
         return [.. found.OrderByDescending(static snapshot => snapshot.Last)];
     }
 
-    SnapshotId ISetAsideSnapshots.LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => Load(SnapshotName.Damaged(snapshot.Last), snapshot, restore);
+    SnapshotId ISetAsideSnapshots.LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => Load(SnapshotName.Corrupted(snapshot.Last), snapshot, restore);
 
     void ISetAsideSnapshots.Reinstate(SnapshotId snapshot)
     {
-        _disk.Rename(SnapshotName.Damaged(snapshot.Last), SnapshotName.Of(snapshot.Last));
+        _disk.Rename(SnapshotName.Corrupted(snapshot.Last), SnapshotName.Of(snapshot.Last));
         SyncDirectory();
     }
 
@@ -170,7 +170,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     public void SetAside(SnapshotId snapshot)
     {
         Forget(snapshot.Last);
-        _disk.Rename(SnapshotName.Of(snapshot.Last), SnapshotName.Damaged(snapshot.Last));
+        _disk.Rename(SnapshotName.Of(snapshot.Last), SnapshotName.Corrupted(snapshot.Last));
         SyncDirectory();
     }
 
@@ -241,7 +241,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         _new!.Dispose();
         _new = null;
         Forget(_newLast);
-        SetAsideDamagedBefore(_newLast);
+        SetAsideCorruptedBefore(_newLast);
         return new SnapshotId(_newLast, _newEnd, _newChecksum);
     }
 
@@ -257,10 +257,10 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     public void MakeRoom()
     {
         // If the newest snapshot is corrupted, startup would need an older one.
-        if (!List().Exists(_damaged.Contains)) Retain(1);
+        if (!List().Exists(_corrupted.Contains)) Retain(1);
         foreach (string name in _disk.List())
         {
-            if (SnapshotName.IsDamaged(name)) _disk.Delete(name);
+            if (SnapshotName.IsCorrupted(name)) _disk.Delete(name);
         }
     }
 
@@ -274,7 +274,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
             Forget(whole[i]);
         }
 
-        foreach (string name in _disk.List().Where(SnapshotName.IsDamaged).Order(StringComparer.Ordinal).SkipLast(count)) _disk.Delete(name);
+        foreach (string name in _disk.List().Where(SnapshotName.IsCorrupted).Order(StringComparer.Ordinal).SkipLast(count)) _disk.Delete(name);
     }
 
     /// <summary>Closes the files.</summary>
@@ -292,7 +292,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// </summary>
     private void Forget(LogPosition last)
     {
-        _damaged.Remove(last);
+        _corrupted.Remove(last);
         _undecided.Remove(last);
         CloseReaders(last);
     }

@@ -14,7 +14,7 @@ internal static class SnapshotName
     private const string Suffix = ".snap";
     private const string AgainSuffix = ".again";
     private const string PartSuffix = ".part";
-    private const string DamagedSuffix = ".damaged";
+    private const string CorruptedSuffix = ".damaged";
     private const int Digits = 16;
     private const int PositionLength = Digits + 1 + Digits;
 
@@ -27,7 +27,7 @@ internal static class SnapshotName
     /// <summary>
     /// Returns the name of a snapshot that was complete, but is now corrupted or references a corrupted page. Startup tries such a file again if it needs it.
     /// </summary>
-    public static string Damaged(LogPosition last) => Position(last) + DamagedSuffix;
+    public static string Corrupted(LogPosition last) => Position(last) + CorruptedSuffix;
 
     /// <summary>Returns the name of a partly received snapshot. The name includes the expected length and checksum.</summary>
     public static string Part(SnapshotId snapshot) =>
@@ -37,9 +37,9 @@ internal static class SnapshotName
 
     public static bool TryParseAgain(string name, out LogPosition last) => TryParse(name, AgainSuffix, out last);
 
-    public static bool TryParseDamaged(string name, out LogPosition last) => TryParse(name, DamagedSuffix, out last);
+    public static bool TryParseCorrupted(string name, out LogPosition last) => TryParse(name, CorruptedSuffix, out last);
 
-    public static bool IsDamaged(string name) => TryParseDamaged(name, out _);
+    public static bool IsCorrupted(string name) => TryParseCorrupted(name, out _);
 
     public static bool IsPart(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.EndsWith(PartSuffix, StringComparison.Ordinal);
 

@@ -19,7 +19,7 @@ public delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySp
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 {
-    private readonly List<string> _damage = [];
+    private readonly List<string> _corruption = [];
     private byte[] _pending = new byte[4 << 10];
     private int _count;
     private uint _checksum;
@@ -40,7 +40,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     public bool IsWhole { get; private set; }
 
     /// <summary>Gets descriptions of the corruption that was found, with offsets. The list is final after <see cref="Complete"/>.</summary>
-    public IReadOnlyList<string> Damage => _damage;
+    public IReadOnlyList<string> Damage => _corruption;
 
     /// <summary>Gets the ID of the snapshot. It is meaningful only if <see cref="IsWhole"/> is true.</summary>
     public SnapshotId Id => new(Last, Math.Max(1, Bytes), _checksum);
@@ -80,7 +80,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         if (Last == LogPosition.Origin) Lose("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
         else if (!HasEnded) Lose($"The snapshot is truncated: it ends {_count} bytes after offset {Bytes}");
         else if (_count > 0 && !EtcdTrailer.Is(_pending.AsSpan(0, _count), Bytes)) LoseAtEnd();
-        IsWhole = _damage.Count == 0;
+        IsWhole = _corruption.Count == 0;
     }
 
     /// <summary>Returns the length of the header or chunk that is being read, as far as it is known yet.</summary>
@@ -122,13 +122,13 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         uint stored = SnapshotFormat.ChecksumIn(chunk);
         var found = new SnapshotChunkFound(Bytes, section, payload.Length, stored, SnapshotFormat.ChecksumOf(chunk, _checksum) == stored);
         if (!found.IsSound)
-            _damage.Add($"The chunk at offset {Bytes} ({section.ToString().ToLowerInvariant()}, {payload.Length} bytes) has a checksum mismatch");
+            _corruption.Add($"The chunk at offset {Bytes} ({section.ToString().ToLowerInvariant()}, {payload.Length} bytes) has a checksum mismatch");
         onChunk?.Invoke(found, payload);
         if (section == SnapshotSection.End && found.IsSound)
         {
             HasEnded = true;
             long announced = payload.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(payload) : -1;
-            if (announced != Chunks) _damage.Add($"The snapshot's end marker specifies {announced} chunks, but there are {Chunks}");
+            if (announced != Chunks) _corruption.Add($"The snapshot's end marker specifies {announced} chunks, but there are {Chunks}");
         }
 
         // The next chunk's checksum is chained from the stored checksum, even if this chunk's payload is corrupted.
@@ -154,7 +154,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 
     private void Lose(string why)
     {
-        _damage.Add(why);
+        _corruption.Add(why);
         _isLost = true;
     }
 }

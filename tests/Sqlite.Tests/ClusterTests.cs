@@ -39,7 +39,7 @@ public sealed class ClusterTests
     [Theory]
     [InlineData("UPDATE search_data SET block = x'ffffffffff' WHERE id > 10", "SELECT rowid FROM search('tea')")]
     [InlineData("UPDATE boxes_node SET data = CAST(x'ffff' || substr(data, 3) AS BLOB)", "SELECT id FROM boxes WHERE low < 5")]
-    public async Task A_node_that_fails_a_command_on_a_corrupted_virtual_table_is_repaired_from_its_peers(string damage, string search)
+    public async Task A_node_that_fails_a_command_on_a_corrupted_virtual_table_is_repaired_from_its_peers(string corruption, string search)
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, AnySql.Services(() => new AnySql("""
             CREATE TABLE found (id);
@@ -49,7 +49,7 @@ public sealed class ClusterTests
         uint corrupted = await FollowerAsync(cluster), healthy = (corrupted % 3) + 1;
         Assert.Equal("1", await ReadAsync(cluster, corrupted, search));
         using (SqliteConnection file = Connections.Open(At(cluster, corrupted).Local.Files.Existing!.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
-            file.Run($"PRAGMA busy_timeout = 30000; {damage}");
+            file.Run($"PRAGMA busy_timeout = 30000; {corruption}");
 
         await At(cluster, healthy).SendAsync(new Sql($"INSERT INTO found {search}"));
         await Waiting.UntilAsync(async () =>

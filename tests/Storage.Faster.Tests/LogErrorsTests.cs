@@ -65,9 +65,9 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             long length = disk.Peek(file).Length;
             for (long offset = 0; offset < length; offset += 13)
             {
-                SimulatedDisk damaged = disk.Copy();
-                damaged.FlipBit(file, offset, (int)(offset % 8));
-                bool isTold = IsTold(damaged, expected);
+                SimulatedDisk corrupted = disk.Copy();
+                corrupted.FlipBit(file, offset, (int)(offset % 8));
+                bool isTold = IsTold(corrupted, expected);
                 Assert.False(isTold && file == CommitFileName, "each commit is there twice");
                 if (isTold) told++;
                 else harmless++;
@@ -87,9 +87,9 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             byte[] bytes = disk.Peek(file);
             for (int offset = 0; offset < bytes.Length; offset += 4096)
             {
-                SimulatedDisk damaged = disk.Copy();
-                damaged.Poke(file, offset, new byte[Math.Min(4096, bytes.Length - offset)]);
-                if (IsTold(damaged, expected)) told++;
+                SimulatedDisk corrupted = disk.Copy();
+                corrupted.Poke(file, offset, new byte[Math.Min(4096, bytes.Length - offset)]);
+                if (IsTold(corrupted, expected)) told++;
             }
         }
         Assert.True(told > 0);
@@ -107,9 +107,9 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             int length = disk.Peek(file).Length;
             for (int cut = 0; cut < length; cut += 1000)
             {
-                SimulatedDisk damaged = disk.Copy();
-                using (IDiskFile opened = damaged.Open(file)) opened.SetLength(cut);
-                IsTold(damaged, expected);
+                SimulatedDisk corrupted = disk.Copy();
+                using (IDiskFile opened = corrupted.Open(file)) opened.SetLength(cut);
+                IsTold(corrupted, expected);
             }
         }
     }

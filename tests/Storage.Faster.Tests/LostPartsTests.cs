@@ -109,21 +109,21 @@ public sealed class LostPartsTests
         using SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
         for (int places = 1; places < 16; places++)
         {
-            using SimulatedDisk damaged = disk.Copy();
+            using SimulatedDisk corrupted = disk.Copy();
             for (int place = 0; place < 4; place++)
             {
-                if ((places >> place & 1) == 1) damaged.Poke(CommitFileName, place * 4096, new byte[512]);
+                if ((places >> place & 1) == 1) corrupted.Poke(CommitFileName, place * 4096, new byte[512]);
             }
 
             if ((places & places >> 2) != 0)
             {
-                Assert.Throws<StorageDamagedException>(() => FasterLogHarness.Recover(damaged));
+                Assert.Throws<StorageDamagedException>(() => FasterLogHarness.Recover(corrupted));
                 continue;
             }
 
             foreach (int repairs in (ReadOnlySpan<int>)[int.PopCount(places), 0])
             {
-                using var log = new FasterLogStorage(damaged, FasterLogHarness.Tiny);
+                using var log = new FasterLogStorage(corrupted, FasterLogHarness.Tiny);
                 LogRecovery found = log.Open(_ => { });
                 Assert.Equal((expected.HardState, repairs), (found.HardState, found.Repairs));
             }

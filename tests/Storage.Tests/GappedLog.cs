@@ -18,7 +18,7 @@ internal static class GappedLog
 
     /// <summary>Overwrites up to 400 bytes at a random position in the part of the log that is known to be durable.</summary>
     /// <returns>False if the chosen segment has too few durable bytes.</returns>
-    public static bool Damage(SimulatedDisk disk, ref DeterministicRandom random)
+    public static bool Corrupt(SimulatedDisk disk, ref DeterministicRandom random)
     {
         var replay = new LogReplay(disk, default, new WriteAheadLogOptions());
         replay.Run(new SegmentFiles(disk, LogHarness.Tiny).List());

@@ -102,7 +102,7 @@ internal sealed class LeaderHealth(RaftState state, ProgressTracker followers, S
 
     /// <summary>A leader that cannot send a needed snapshot gives way even to a node that it cannot hear (two-nodes-lose-two-values.scenario).</summary>
     private bool HasSuccessors() => state.Membership.IsQuorum(voter => voter != state.Id && followers.IsAlive(voter, state.Now))
-        || (state.Disk.Resources is { IsStateDamaged: true } or { IsStateUnavailable: true } && state.Offers.WantedIndex > 0);
+        || (state.Disk.Resources is { IsStateCorrupted: true } or { IsStateUnavailable: true } && state.Offers.WantedIndex > 0);
 
     private CommitStall.Progress MeasureProgress(long quorumMatchIndex)
     {

@@ -34,7 +34,7 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     /// <summary>Gives up a hopeless repair, and starts a delivery if the follower's next entry has been compacted. Called in every pass.</summary>
     public void UpdateStage(PeerProgress follower)
     {
-        if (follower.IsUnderRepair && (Resources.IsStateDamaged || !MayPause(follower.Id) || follower.Stall.HasExpired)) follower.GiveUpRepair(state.Now);
+        if (follower.IsUnderRepair && (Resources.IsStateCorrupted || !MayPause(follower.Id) || follower.Stall.HasExpired)) follower.GiveUpRepair(state.Now);
         if (!follower.Stage.NeedsSnapshot() && follower.Next >= FirstIndexFor(follower)) return;
         if (IsOutpaced(follower) && followers.IsResponding(follower, state.Now)) ReportRestart(follower);
         if (!follower.Stage.NeedsSnapshot()) follower.AwaitSnapshot();
@@ -116,7 +116,7 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     /// <summary>A follower cannot respond to heartbeats until it has stored the term. On a full disk, that may have to wait for a snapshot.</summary>
     private void OnBlockedFollower(PeerProgress follower, bool needsRepair)
     {
-        if (!log.HasCommittedInTerm || Resources.IsStateDamaged || follower.IsWitness) return;
+        if (!log.HasCommittedInTerm || Resources.IsStateCorrupted || follower.IsWitness) return;
         follower.HeardAt = state.Now;
         if (follower.Transfer is { } transfer) transfer.AskIfSilent(state.Now, state.SnapshotPolicy.Patience);
         else if (needsRepair && MayPause(follower.Id)) follower.BeginRepair(state.CommitIndex, state.Now);

@@ -27,7 +27,7 @@ internal readonly record struct NodeResources
     /// <summary>
     /// Whether a value in the state is unreadable. The node then installs a snapshot from its leader even if its own log has reached that snapshot (K6).
     /// </summary>
-    public bool IsStateDamaged { get; init; }
+    public bool IsStateCorrupted { get; init; }
 
     /// <summary>Whether the node cannot provide a snapshot, because a state machine that keeps its state in its own files is not running.</summary>
     public bool IsStateUnavailable { get; init; }

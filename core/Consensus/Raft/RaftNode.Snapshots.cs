@@ -73,7 +73,7 @@ public sealed partial class RaftNode
     internal void OnStateRestored(LogPosition last, TimeSpan time, RecordedDate? date, TimeSpan now) => _time.OnStateRestored(last, time, date, now);
 
     /// <summary>Records that the log is corrupted on disk up to an index. See <see cref="DropDue"/>.</summary>
-    internal void OnLogDamaged(long throughIndex) => DropDue = Math.Max(DropDue, throughIndex);
+    internal void OnLogCorrupted(long throughIndex) => DropDue = Math.Max(DropDue, throughIndex);
 
     /// <summary>Records that a snapshot of this node's own state is durable, so that the entries that it covers can be compacted.</summary>
     public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now) => OnSaved(snapshot, isCheckpoint: false, now);
@@ -205,7 +205,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Whether a snapshot replaces a corrupted state, and so is needed even if the log has already reached it (K6).</summary>
-    private bool RepairsState(LogPosition last) => Resources.IsStateDamaged && !IsLeader && last.Index >= CommitIndex;
+    private bool RepairsState(LogPosition last) => Resources.IsStateCorrupted && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>
     /// Called when a snapshot without data has been discarded. If this node has since learned that it is a witness, nothing is reported, and the leader sends

@@ -15,7 +15,7 @@ internal sealed record StartFacts
     public required bool IsSnapshotSetAside { get; init; }
 
     /// <summary>The snapshots in use that cannot be read, newest first.</summary>
-    public required IReadOnlyList<SnapshotId> DamagedSnapshots { get; init; }
+    public required IReadOnlyList<SnapshotId> CorruptedSnapshots { get; init; }
 
     /// <summary>Messages for operators that explain why snapshots cannot be read.</summary>
     public required IReadOnlyList<string> SnapshotProblems { get; init; }
@@ -36,13 +36,13 @@ internal sealed record StartFacts
     public required long RequiredSnapshotIndex { get; init; }
 
     /// <summary>Whether the log needs a newer snapshot than the loaded one, and no corrupted file explains that (D10).</summary>
-    public bool IsSnapshotMissing => DamagedSnapshots.Count == 0 && Snapshot.Last.Index < RequiredSnapshotIndex;
+    public bool IsSnapshotMissing => CorruptedSnapshots.Count == 0 && Snapshot.Last.Index < RequiredSnapshotIndex;
 
     /// <summary>
     /// Whether the log does not join the snapshot, although nothing is corrupted or missing. That means that the node crashed between storing the snapshot and
     /// truncating the log (K4).
     /// </summary>
-    public bool IsTruncationInterrupted => Log.Recovery == RecoveryReason.None && DamagedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
+    public bool IsTruncationInterrupted => Log.Recovery == RecoveryReason.None && CorruptedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
 
     /// <summary>
     /// Returns the index that a snapshot must reach for the log to continue from it. The log's compaction record gives that index, even if no entry is left

@@ -18,7 +18,7 @@ internal sealed record StartupPlan
     public required LogRecovery Storage { get; init; }
 
     /// <summary>A message for operators that explains why snapshots are unusable. It is empty if nothing is wrong with them.</summary>
-    public required string SnapshotDamage { get; init; }
+    public required string SnapshotCorruption { get; init; }
 
     /// <summary>Whether a snapshot is missing or corrupted, and the log does not make up for it (D10).</summary>
     public required bool IsSnapshotLost { get; init; }
@@ -37,23 +37,23 @@ internal sealed record StartupPlan
         RaftLog log = Join(facts, out bool discardsEntries);
 
         // A corrupted snapshot loses no data if the log reaches its end, from an older snapshot or from the first entry.
-        bool isLost = facts.IsSnapshotMissing || (facts.DamagedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
+        bool isLost = facts.IsSnapshotMissing || (facts.CorruptedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
 
         // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
         bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
-        string damage = SnapshotDamageOf(facts);
+        string corruption = SnapshotCorruptionOf(facts);
         return new StartupPlan
         {
             HardState = HardStateOf(found.HardState, facts.Snapshot.Last),
             Log = log,
-            SnapshotDamage = damage,
+            SnapshotCorruption = corruption,
             IsSnapshotLost = isLost,
             DiscardsEntries = discardsEntries,
             RestartsAfter = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RequiredSnapshotIndex : null,
             Storage = found with
             {
                 Repairs = found.Repairs + facts.SnapshotRepairs,
-                Damage = damage.Length == 0 || found.Damage.Length == 0 ? damage + found.Damage : $"{damage}; {found.Damage}",
+                Damage = corruption.Length == 0 || found.Damage.Length == 0 ? corruption + found.Damage : $"{corruption}; {found.Damage}",
                 Recovery = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery,
 
                 // Discarded entries stay readable, because other nodes may have lost them.
@@ -66,13 +66,13 @@ internal sealed record StartupPlan
 
     private static RaftLog Join(StartFacts facts, out bool discardsEntries)
     {
-        bool isIncomplete = facts.Log.Recovery == RecoveryReason.Damaged || facts.DamagedSnapshots.Count > 0 || facts.IsSnapshotMissing;
+        bool isIncomplete = facts.Log.Recovery == RecoveryReason.Damaged || facts.CorruptedSnapshots.Count > 0 || facts.IsSnapshotMissing;
         var assembly = new LogAssembly(facts.Snapshot.Last, isIncomplete);
         foreach (Entry entry in facts.Entries) assembly.Add(entry);
         return assembly.Complete(out discardsEntries);
     }
 
-    private static string SnapshotDamageOf(StartFacts facts) => facts.IsSnapshotMissing && facts.SnapshotProblems.Count == 0
+    private static string SnapshotCorruptionOf(StartFacts facts) => facts.IsSnapshotMissing && facts.SnapshotProblems.Count == 0
         ? $"The snapshot of entries up to {facts.RequiredSnapshotIndex}, which the log depends on, is missing"
         : string.Join("; ", facts.SnapshotProblems);
 

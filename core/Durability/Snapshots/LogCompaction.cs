@@ -48,8 +48,8 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     {
         Invariant.Holds(snapshotIndex <= log.LastIndex, "the snapshot does not end after the log (K4)", snapshotIndex, log.LastIndex);
         long through = Math.Min(snapshotIndex - policy.RetainedEntries, transferIndex);
-        bool isDamaged = CorruptedThrough > log.Base.Index && CorruptedThrough <= snapshotIndex;
-        if (isDamaged || (keepsLeast && retainedBytes == 0)) through = snapshotIndex;
+        bool isCorrupted = CorruptedThrough > log.Base.Index && CorruptedThrough <= snapshotIndex;
+        if (isCorrupted || (keepsLeast && retainedBytes == 0)) through = snapshotIndex;
         else if (keepsLeast) through = Math.Min(snapshotIndex, Math.Max(through, LastToDrop(log, snapshotIndex, retainedBytes)));
         through = Math.Min(through, appliedIndex);
         if (through >= log.FirstIndex) beforeDrop?.Invoke(through);

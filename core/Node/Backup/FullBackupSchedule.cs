@@ -19,7 +19,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     private long _bytesSince;
 
     /// <summary>An index up to which the archive has a corrupted file. A listing does not detect corruption.</summary>
-    private long _damagedIndex;
+    private long _corruptedIndex;
 
     /// <summary>The newest full backup if the runs lead from it to the tip, or null if a new one is needed.</summary>
     public ArchivePoint? Newest { get; private set; }
@@ -53,9 +53,9 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
 
     public void Tick(long lastWriteIndex, TimeSpan now) => DueSince = IsDue(lastWriteIndex) ? DueSince ?? now : null;
 
-    public void BeginTerm() => (Newest, DueSince, _damagedIndex) = (null, null, 0);
+    public void BeginTerm() => (Newest, DueSince, _corruptedIndex) = (null, null, 0);
 
-    public void OnCorrupted(long lastIndex) => _damagedIndex = Math.Max(_damagedIndex, lastIndex);
+    public void OnCorrupted(long lastIndex) => _corruptedIndex = Math.Max(_corruptedIndex, lastIndex);
 
     public void OnRun(long bytes) => _bytesSince += bytes;
 
@@ -70,7 +70,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     /// Returns whether a full backup is due. An idle cluster takes none, because its last backup still has its state. Elapsed time pauses while a cluster is
     /// down, and the date may be set back, so the interval may expire on either clock.
     /// </summary>
-    private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _damagedIndex || IsOwedToMachines
+    private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _corruptedIndex || IsOwedToMachines
         || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)
         || (lastWriteIndex > full.Index && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds));
 }

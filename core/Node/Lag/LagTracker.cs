@@ -64,7 +64,7 @@ internal sealed class LagTracker(RaftNode raft)
     public void Tick(long appliedIndex, bool isFilling, TimeSpan now)
     {
         ForgetEarlierLeader();
-        bool isStateWanted = _state.Last.Index > raft.CommitIndex || raft.Resources.IsStateDamaged;
+        bool isStateWanted = _state.Last.Index > raft.CommitIndex || raft.Resources.IsStateCorrupted;
         if (!isStateWanted && _stateStage != LagStage.AwaitsLeader) _stateStage = LagStage.None;
 
         bool isLate = now - _goal.SetAt > DelayMax;

@@ -31,7 +31,7 @@ internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore st
     /// Whether the store is too large to stay in memory during a build, and can be reloaded. One with corrupted pages cannot. A node that is recovering from
     /// corruption must not save either, because a save deletes files that may be the last copy.
     /// </summary>
-    public bool ReleasesStore => store.Engine.Header.HasHistory && !raft.Resources.IsStateDamaged && raft.Recovery != RecoveryReason.Damaged
+    public bool ReleasesStore => store.Engine.Header.HasHistory && !raft.Resources.IsStateCorrupted && raft.Recovery != RecoveryReason.Damaged
         && StoreBytes > KeptStoreBytes;
 
     private long StoreBytes

@@ -21,7 +21,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageManager
 
     public void Tick(TimeSpan now)
     {
-        if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt || !space.TryBegin(now, out long floorBytes)) return;
+        if (!IsWanted || !pages.WritesCheckpoints || pages.IsCorrupted || now < _retryAt || !space.TryBegin(now, out long floorBytes)) return;
         using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
         StateOffer offer = pages.Store.BeginOffer(Capture());
         offer.FloorBytes = floorBytes;

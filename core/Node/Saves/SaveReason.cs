@@ -4,10 +4,10 @@ namespace DEngine.Core.Nodes;
 internal enum SaveReason
 {
     /// <summary>The snapshot on which the log is based is corrupted. The state is still in memory, so a new snapshot replaces it (Y4).</summary>
-    DamagedSnapshot,
+    CorruptedSnapshot,
 
     /// <summary>A part of the log is corrupted on disk. Its entries have been applied, so that part can be dropped after a save (Y4).</summary>
-    DamagedLog,
+    CorruptedLog,
 
     /// <summary>
     /// The paged store requests a checkpoint, for example because many of its pages are dead, or because its state came from a full snapshot.

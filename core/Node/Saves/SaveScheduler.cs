@@ -47,7 +47,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     private TimeSpan? _postponedUntil;
 
     /// <summary>The last index of the snapshot that is corrupted and not yet replaced, or null if there is none.</summary>
-    private long? _damagedSnapshotIndex;
+    private long? _corruptedSnapshotIndex;
 
     /// <summary>Whether the paged store has requested a checkpoint, and none has succeeded since. The store requests it only once (K8).</summary>
     private bool _isCleaningOwed;
@@ -144,7 +144,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
         // On a full disk the older snapshot is deleted immediately, because it takes the space that is reserved for deletions.
         _nextFullDiskAttemptAt = now;
-        if (saved.Snapshot.Last.Index >= _damagedSnapshotIndex) _damagedSnapshotIndex = null;
+        if (saved.Snapshot.Last.Index >= _corruptedSnapshotIndex) _corruptedSnapshotIndex = null;
         raft.OnSaved(saved.Snapshot, saved.IsCheckpoint, now);
     }
 
@@ -163,7 +163,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     /// </summary>
     public void OnSnapshotCorrupted(SnapshotId snapshot)
     {
-        if (snapshot.Last.Index == raft.Snapshot.Last.Index) _damagedSnapshotIndex = snapshot.Last.Index;
+        if (snapshot.Last.Index == raft.Snapshot.Last.Index) _corruptedSnapshotIndex = snapshot.Last.Index;
     }
 
     /// <summary>Called when Raft has accepted or rejected a snapshot from the leader. A rejected snapshot does not replace a corrupted one (Y4).</summary>
@@ -172,7 +172,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     public void OnSnapshotReceived(SnapshotId snapshot, bool replacesState)
     {
         if (replacesState) _appliedBytesAtSnapshot = _appliedBytes;
-        if (raft.Snapshot.Last == snapshot.Last) _damagedSnapshotIndex = null;
+        if (raft.Snapshot.Last == snapshot.Last) _corruptedSnapshotIndex = null;
     }
 
     /// <summary>
@@ -181,8 +181,8 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     private SaveReason? UrgentReason()
     {
         long applied = applier.AppliedIndex, saved = raft.Snapshot.Last.Index;
-        if (applied >= _damagedSnapshotIndex) return SaveReason.DamagedSnapshot;
-        if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.DamagedLog;
+        if (applied >= _corruptedSnapshotIndex) return SaveReason.CorruptedSnapshot;
+        if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.CorruptedLog;
         if (WritesCheckpoints) return !applier.LacksData && applied >= saved && (_isCleaningOwed || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
         if (raft.HasCheckpoint) return SaveReason.LeftoverCheckpoint;
         return raft.Offers.WantedIndex > saved && applied >= raft.Offers.WantedIndex ? SaveReason.PeerNeedsState : null;

@@ -127,7 +127,7 @@ public sealed record NodeRecovery
         StartFacts facts = reader.Read();
 
         StartupPlan verdict = StartupPlan.Of(facts);
-        if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Rejection(verdict.SnapshotDamage, reader.Restore);
+        if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Rejection(verdict.SnapshotCorruption, reader.Restore);
 
         StartWriter.Write(log, snapshots, facts, verdict);
         return new NodeRecovery
@@ -145,11 +145,11 @@ public sealed record NodeRecovery
     /// Creates the exception that stops the only voter from starting without its snapshot. An intact copy of the file may exist, and continuing would truncate
     /// the log permanently (D10).
     /// </summary>
-    private static StorageDamagedException Rejection(string damage, SnapshotRestore? older)
+    private static StorageDamagedException Rejection(string corruption, SnapshotRestore? older)
     {
         older?.Dispose();
         return new StorageDamagedException(
-            $"{damage}. This node is the only voter, and its log cannot be used without that snapshot. No log entry was changed. Restore an intact copy of "
+            $"{corruption}. This node is the only voter, and its log cannot be used without that snapshot. No log entry was changed. Restore an intact copy of "
             + "the snapshot-*.snap file, or of the page file named in this message, and restart the node. If the cluster has since gained other voters, "
             + "list them in cluster.initial_cluster instead, and the node will get the data from them. "
             + $"If there is no copy, {RestoreAdvice} See \"If a node refuses to start\" in docs/operating/recovery.md.");

@@ -12,7 +12,7 @@ namespace DEngine.Core.Recovery;
 /// </summary>
 internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions)
 {
-    private readonly List<SnapshotId> _damaged = [];
+    private readonly List<SnapshotId> _corrupted = [];
     private readonly List<string> _problems = [];
     private SnapshotId _snapshot;
 
@@ -39,7 +39,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         {
             Snapshot = _snapshot,
             IsSnapshotSetAside = isSetAside,
-            DamagedSnapshots = _damaged,
+            CorruptedSnapshots = _corrupted,
             SnapshotProblems = _problems,
             SnapshotRepairs = snapshots.Repairs,
             Entries = entries,
@@ -78,7 +78,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         for (SnapshotId next = snapshots.Open(); !next.IsNone; next = snapshots.OlderThan(next))
         {
             if (TryLoad(next, snapshots.Load, _problems)) return;
-            _damaged.Add(next);
+            _corrupted.Add(next);
         }
     }
 
@@ -117,10 +117,10 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
             (_snapshot, Restore) = (load(snapshot, restore), restore);
             return true;
         }
-        catch (StorageDamagedException damage) when (!damage.IsReadFailure)
+        catch (StorageDamagedException corruption) when (!corruption.IsReadFailure)
         {
             restore.Dispose();
-            problems?.Add(damage.Message);
+            problems?.Add(corruption.Message);
             return false;
         }
         catch (OperationCanceledException)

@@ -25,7 +25,7 @@ internal static class StartWriter
         // The truncation repeats the reason, which keeps the discarded entries readable for peers.
         if (verdict.RestartsAfter is { } index) Commit(log, new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsBehind = index });
         if (facts.IsSnapshotSetAside) ((ISetAsideSnapshots)snapshots).Reinstate(facts.Snapshot);
-        foreach (SnapshotId damaged in facts.DamagedSnapshots) snapshots.SetAside(damaged);
+        foreach (SnapshotId corrupted in facts.CorruptedSnapshots) snapshots.SetAside(corrupted);
     }
 
     private static void Commit(ILogStorage log, PersistBatch batch)

@@ -49,11 +49,11 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     private ValueWait _toldWait;
 
     /// <summary>The last corruption that was logged, or null if there was none or its end has been logged.</summary>
-    private string? _toldDamage;
+    private string? _reportedCorruption;
     private TimeSpan _nextTellAt;
     private bool _hasRepairedDuringFetch;
-    private TimeSpan _damagedSince;
-    private TimeSpan _damageEndedAt = TimeSpan.MinValue;
+    private TimeSpan _corruptedSince;
+    private TimeSpan _corruptionEndedAt = TimeSpan.MinValue;
     private TimeSpan _nextWantAt;
     private TimeSpan _nextHandOverAt;
     private TimeSpan _nextSweepAt;
@@ -70,7 +70,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
     /// <summary>Whether a value in the pages was unreadable at the end of the last pass.</summary>
-    public bool IsDamaged { get; private set; }
+    public bool IsCorrupted { get; private set; }
 
     /// <summary>Whether the next entry cannot be applied until values have been read or the state has been replaced.</summary>
     public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
@@ -172,26 +172,26 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         Gate.Release(applier.AppliedIndex);
         _rechecks.Tick(now);
         (Row Record, string Damage)? lost = store.FirstLost;
-        string? damage = lost?.Damage;
+        string? corruption = lost?.Damage;
         bool mayPass = lost is { Record: var record } && store.MayBeReadAgain(record);
 
         // The state has been replaced, or the value could be read after all.
-        if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
-        IsDamaged = damage is not null;
+        if (corruption is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
+        IsCorrupted = corruption is not null;
         TellWait();
-        bool hasChanged = _toldDamage is not null != IsDamaged;
-        if (hasChanged) OnDamageChanged(damage, now);
+        bool hasChanged = _reportedCorruption is not null != IsCorrupted;
+        if (hasChanged) OnCorruptionChanged(corruption, now);
 
         // When one corrupted value is gone, the next one is logged, so that an operator can give them up one by one.
-        if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
+        if (hasChanged || (corruption != _reportedCorruption && now >= _nextTellAt))
         {
-            (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayPass });
+            (_reportedCorruption, _nextTellAt) = (corruption, now + options.ElectionTimeoutMin);
+            ports.Observer.OnEvent(new PagesDamaged(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayPass });
         }
 
-        if (damage is null) return;
-        bool waits = mayPass && now < _damagedSince + (options.ElectionTimeoutMax * OutageTimeouts);
-        if (!WritesCheckpoints && !waits) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
+        if (corruption is null) return;
+        bool waits = mayPass && now < _corruptedSince + (options.ElectionTimeoutMax * OutageTimeouts);
+        if (!WritesCheckpoints && !waits) throw new StorageDamagedException($"{corruption}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
         _repair.Ask(now);
         if (!raft.IsLeader && !waits) AskLeader(now);
@@ -211,30 +211,30 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     /// Transfers leadership if the state is corrupted or stays unreadable. Call it before the messages of a pass are sent, because the lease is given up with
     /// them.
     /// </summary>
-    public void HandOverIfDamaged(TimeSpan now)
+    public void HandOverIfCorrupted(TimeSpan now)
     {
         if (!raft.IsLeader) _failedOffers = 0;
         if (!raft.IsLeader || now < _nextHandOverAt) return;
         bool staysUnreadable = (_fetchAgainAt is not null && _failedFetches > RepairTimeouts) || _failedOffers > RepairTimeouts;
-        if (!staysUnreadable && (!IsDamaged || store.Corruption is null)) return;
+        if (!staysUnreadable && (!IsCorrupted || store.Corruption is null)) return;
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
     private void TellWait()
     {
-        ValueWait wait = !LacksValueForEntry ? ValueWait.None : IsDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
+        ValueWait wait = !LacksValueForEntry ? ValueWait.None : IsCorrupted && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
 
         // A value that a peer has supplied needs no further fetch, which would otherwise reset the count.
         if (wait == ValueWait.None) _failedFetches = 0;
         if (wait != _toldWait) ports.Observer.OnEvent(new ValueWaitChanged(_toldWait = wait));
     }
 
-    private void OnDamageChanged(string? damage, TimeSpan now)
+    private void OnCorruptionChanged(string? corruption, TimeSpan now)
     {
         // Corruption that reappears immediately was not repaired.
-        if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
-        if (damage is null) _damageEndedAt = now;
-        else _damagedSince = now;
+        if (corruption is not null && now >= _corruptionEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        if (corruption is null) _corruptionEndedAt = now;
+        else _corruptedSince = now;
         _repair.End();
     }
 

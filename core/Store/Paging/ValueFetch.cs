@@ -44,9 +44,9 @@ internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
             _ = Values.TryGather(entries[0], () => view.Root.Tree, _prefetch.Load);
             return null;
         }
-        catch (StorageDamagedException damaged)
+        catch (StorageDamagedException corrupted)
         {
-            return damaged;
+            return corrupted;
         }
     }
 }

@@ -65,7 +65,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (listed.Spans.Count == 0) return;
         ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
         JudgeRestore(listed, chosen);
-        Within($"the span from {chosen.First.Position} with corrupted files", () => JudgeDamage(chosen));
+        Within($"the span from {chosen.First.Position} with corrupted files", () => CheckCorruptedReads(chosen));
     }
 
     private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
@@ -215,7 +215,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// Replays a span while some reads return corrupted bytes or the contents of the previously read file. Every point must still match the model, until the
     /// replay fails with an error.
     /// </summary>
-    private void JudgeDamage(ArchiveSpan span)
+    private void CheckCorruptedReads(ArchiveSpan span)
     {
         (double share, byte[] before) = (2.0 / (span.Fulls.Count + span.Runs.Count), []);
         archive.Files.OnRead = bytes =>

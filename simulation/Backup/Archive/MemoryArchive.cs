@@ -9,12 +9,12 @@ internal sealed class MemoryArchive : IArchive
 {
     private readonly SortedDictionary<string, (ArchiveFile File, byte[] Bytes)> _files = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _marks = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _damaged = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _corrupted = new(StringComparer.Ordinal);
 
     public string Location => "the simulated archive";
 
     /// <summary>The uncorrupted files in name order, which within a history is the order of their first entries.</summary>
-    public IEnumerable<ArchiveFile> Files => _files.Where(named => !_damaged.Contains(named.Key)).Select(static named => named.Value.File);
+    public IEnumerable<ArchiveFile> Files => _files.Where(named => !_corrupted.Contains(named.Key)).Select(static named => named.Value.File);
 
     /// <summary>A second archive that also receives every written file and keeps it permanently, or null if there is none.</summary>
     public MemoryArchive? Copy { get; init; }
@@ -44,7 +44,7 @@ internal sealed class MemoryArchive : IArchive
     /// <summary>Removes corrupted files, as an operator does when a failed restore names one.</summary>
     /// <param name="rejection">The restore's error message, to remove only the files that it names, or null to remove all corrupted files.</param>
     /// <returns>True if any file was removed.</returns>
-    public bool RemoveCorruptedFiles(string? rejection = null) => _damaged.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
+    public bool RemoveCorruptedFiles(string? rejection = null) => _corrupted.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [
@@ -82,7 +82,7 @@ internal sealed class MemoryArchive : IArchive
 
         byte[] stored = OnWrite?.Invoke(bytes) ?? bytes;
         _files[name] = (ArchiveFile.TryParse(name, stored.Length) ?? throw new InvalidDataException($"No listing would show {name}."), stored);
-        _ = stored == bytes ? _damaged.Remove(name) : _damaged.Add(name);
+        _ = stored == bytes ? _corrupted.Remove(name) : _corrupted.Add(name);
         Copy?.Put(name, bytes);
     }
 

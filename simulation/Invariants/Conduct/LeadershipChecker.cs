@@ -35,7 +35,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
     public void OnPass(in RoleState before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
-        bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateDamaged || disk.HasWaited(Bounds.TooShort(options), now);
+        bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateCorrupted || disk.HasWaited(Bounds.TooShort(options), now);
         if (!raft.IsLeader)
         {
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);

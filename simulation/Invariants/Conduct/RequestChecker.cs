@@ -41,7 +41,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.
-        if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
+        if (!request.IsRead && _raft.Resources.IsStateCorrupted) return;
 
         // The free space in a memory budget, and the user that credentials belong to, cannot be determined until the entries of earlier terms are applied.
         bool needsState = options.Memory is not null || _raft.AuthRequirement.IsRequired;

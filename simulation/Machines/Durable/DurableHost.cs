@@ -73,7 +73,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         string? open = replica.Code!.Durable!.Directories.Current?.Path;
 
         // A missing directory cannot be opened, so only the message names it.
-        bool isHarmed = Disk.Harmed.Any(name => name == open || Says(replica, name[^16..]));
+        bool isHarmed = Disk.Faulted.Any(name => name == open || Says(replica, name[^16..]));
         bool hasFailed = open is not null && Disk.Failed.Contains(open) && Says(replica, DurableMachine.Injected);
         bool hadFailedSync = Disk.Failed.Any(name => Says(replica, StateDirectory.EarlierSyncFailure(name).Message));
         if (isHarmed || hasFailed || hadFailedSync || IsCheckpointOutdated(replica) || IsMismatchExpected(replica)) return;
@@ -85,7 +85,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
     /// </summary>
     public bool HasLostFiles(Replica replica) => IsOfFiles(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
-        && (Disk.Harmed.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
+        && (Disk.Faulted.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
 
     /// <summary>Whether there is a directory that is not in use, and that no checkpoint has referenced.</summary>
     public bool HasLeftovers(Replica replica) => replica.Code?.Durable is { } durable

@@ -38,7 +38,7 @@ internal sealed class MachineDisk
     public SimulatedDisk Files { get; private init; } = new();
 
     /// <summary>The directories that have suffered a <see cref="FileFault"/>, including those that were lost.</summary>
-    public HashSet<string> Harmed { get; private init; } = [];
+    public HashSet<string> Faulted { get; private init; } = [];
 
     /// <summary>The directories in which a write or a sync was made to fail. That leaves their files intact.</summary>
     public HashSet<string> Failed { get; private init; } = [];
@@ -61,7 +61,7 @@ internal sealed class MachineDisk
         return new MachineDisk
         {
             Files = files,
-            Harmed = [.. Harmed],
+            Faulted = [.. Faulted],
             Failed = [.. Failed],
             Unmatched = [.. Unmatched],
             Saves = [.. Saves],
@@ -83,7 +83,7 @@ internal sealed class MachineDisk
     {
         foreach (string name in Directories)
         {
-            Harmed.Add(name);
+            Faulted.Add(name);
             int length = Files.Peek(name).Length;
             if (fault == FileFault.Lost) Files.Lose(name);
             else if (fault == FileFault.Stale) Replace(name, _earlier.GetValueOrDefault(name, []));

@@ -14,10 +14,10 @@ internal static class PartsGenerator
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Parts);
         if (plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;
-        int mendBytes = random.Chance(0.5) ? plan.Disk.MendBytesMax : (int)random.Between(0, 120);
+        int repairBytes = random.Chance(0.5) ? plan.Disk.MendBytesMax : (int)random.Between(0, 120);
         int segmentBytes = random.Chance(0.5) ? plan.Disk.SegmentBytes : Math.Min(plan.Disk.SegmentBytes, 1 << (int)random.Between(12, 13));
         int weight = 1 + (int)random.Next(1 + (plan.Faults.TotalWeight / 4));
-        DiskPlan disk = plan.Disk with { MendBytesMax = mendBytes, SegmentBytes = segmentBytes };
+        DiskPlan disk = plan.Disk with { MendBytesMax = repairBytes, SegmentBytes = segmentBytes };
         return plan with { Disk = disk, Faults = plan.Faults.With(FaultKind.PartLoss, weight) };
     }
 }

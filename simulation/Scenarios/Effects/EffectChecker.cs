@@ -46,7 +46,7 @@ internal sealed class EffectChecker
         }
 
         long lastFrame = _tally.LastFrame;
-        long damage = CountDamage(step);
+        long corruption = CountCorruptions(step);
         _world.Perform(step);
         if (step is EchoStep or ForgeStep or SendStep)
         {
@@ -54,7 +54,7 @@ internal sealed class EffectChecker
             AwaitArrival(line, [.. Enumerable.Range(1, (int)(_tally.LastFrame - lastFrame)).Select(i => lastFrame + i)]);
         }
 
-        if (step is BitRotStep or BadSectorStep or DamageStep or PartLossStep or NamedDamageStep && CountDamage(step) == damage)
+        if (step is BitRotStep or BadSectorStep or DamageStep or PartLossStep or NamedDamageStep && CountCorruptions(step) == corruption)
             Reject(line, $"the disk of n{step.Subject + 1} has nothing there, or nothing that is known to be synced");
     }
 
@@ -89,7 +89,7 @@ internal sealed class EffectChecker
 
     private bool NeedsEffect(int line) => !_scenario.IsRecorded && !_scenario.OptionalLines.Contains(line);
 
-    private long CountDamage(Step step) => step is NodeStep ofNode ? NodeOf(ofNode).DamageCount : 0;
+    private long CountCorruptions(Step step) => step is NodeStep ofNode ? NodeOf(ofNode).CorruptionCount : 0;
 
     private SimulatedNode NodeOf(NodeStep step) => _world.Nodes[step.Node];
 

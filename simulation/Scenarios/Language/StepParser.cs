@@ -150,11 +150,11 @@ internal sealed class StepParser(RunPlan plan)
     }
 
     /// <summary>Parses a corruption step. The location is given by its position among all bytes, by its role, or by its name.</summary>
-    private static Step ReadDamage(int node, Words words)
+    private static Step ReadCorruption(int node, Words words)
     {
         if (words.Skip("value")) return new BitRotStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words), IsInValue: true);
         if (words.Skip("at")) return new BitRotStep(node, words.Number("place", 0, long.MaxValue), ReadExtent(words));
-        if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadDamageByRole(node, words);
+        if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadCorruptionByRole(node, words);
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;
         bool isIdentity = entry is null && words.Skip("identity");
         if (entry is null && !isIdentity) words.Expect("hard-state");
@@ -176,7 +176,7 @@ internal sealed class StepParser(RunPlan plan)
         int node = words.Node(plan);
 
         // Released scenario files say 'rots at' for 'damages at'.
-        if (words.Skip("damages") || words.Skip("rots")) return ReadDamage(node, words);
+        if (words.Skip("damages") || words.Skip("rots")) return ReadCorruption(node, words);
         if (words.Skip("cannot")) return ReadBadSector(node, words);
         if (words.Skip("resumes")) return new DiskResumeStep(node, ReadPart(words));
         if (words.Skip("advances")) return new DiskAdvanceStep(node, ReadPart(words));
@@ -421,7 +421,7 @@ internal sealed class StepParser(RunPlan plan)
         return isKind ? words.Kind() : null;
     }
 
-    private static DamageStep ReadDamageByRole(int node, Words words)
+    private static DamageStep ReadCorruptionByRole(int node, Words words)
     {
         RegionRole? role = words.Skip("First") ? null : ReadName<RegionRole>(words);
         int back = words.Skip("back") ? (int)words.Number("number of places", 0, int.MaxValue) : 0;

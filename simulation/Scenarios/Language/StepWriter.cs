@@ -24,18 +24,18 @@ internal static class StepWriter
         RestartStep restart => $"restart n{restart.Node + 1}",
         RestartClientStep restart => $"restart c{restart.Client}",
         SendStep send => FrameText.Write(send),
-        NamedDamageStep damage => WriteDamage(damage),
+        NamedDamageStep corruption => WriteCorruption(corruption),
         DiskResumeStep resume => $"disk n{resume.Node + 1} resumes{In(resume.Part)}",
         DiskAdvanceStep advance => $"disk n{advance.Node + 1} advances{In(advance.Part)}",
         DiskFaultStep fault => WriteDiskFault(fault),
         DiskHangStep hang => $"disk n{hang.Node + 1} hangs{In(hang.Part)}{For(hang.Duration)}",
         DiskFullStep full => $"disk n{full.Node + 1} full but {full.Room}{For(full.Duration)}",
-        DamageStep damage => $"disk n{damage.Node + 1} damages {damage.Role?.ToString() ?? "First"} back {damage.Back} with {damage.Harm}",
+        DamageStep corruption => $"disk n{corruption.Node + 1} damages {corruption.Role?.ToString() ?? "First"} back {corruption.Back} with {corruption.Kind}",
         MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",
         BadSectorStep { Bytes: 0 } sector => $"disk n{sector.Node + 1} cannot read value {sector.Value}",
         BadSectorStep sector => $"disk n{sector.Node + 1} cannot read value {sector.Value} over {sector.Bytes}",
-        BitRotStep { Bytes: 0 } rot => $"disk n{rot.Node + 1} damages {(rot.IsInValue ? "value" : "at")} {rot.Where}",
-        BitRotStep rot => $"disk n{rot.Node + 1} damages {(rot.IsInValue ? "value" : "at")} {rot.Where} over {rot.Bytes}",
+        BitRotStep { Bytes: 0 } bitRot => $"disk n{bitRot.Node + 1} damages {(bitRot.IsInValue ? "value" : "at")} {bitRot.Where}",
+        BitRotStep bitRot => $"disk n{bitRot.Node + 1} damages {(bitRot.IsInValue ? "value" : "at")} {bitRot.Where} over {bitRot.Bytes}",
         PartLossStep loss => $"disk n{loss.Node + 1} {WriteLoss(loss)}{For(loss.Down)}",
         PauseStep pause => $"pause n{pause.Node + 1}{For(pause.Duration)}",
         ResumeStep resume => $"resume n{resume.Node + 1}",
@@ -129,10 +129,10 @@ internal static class StepWriter
         return $"disk n{fault.Node + 1} {what} {operation} {fault.Count}{dropped}{For(fault.Down)}";
     }
 
-    private static string WriteDamage(NamedDamageStep damage)
+    private static string WriteCorruption(NamedDamageStep corruption)
     {
-        string what = damage.Entry is { } index ? $"entry {index}" : damage.IsIdentity ? "identity" : "hard-state";
-        return $"disk n{damage.Node + 1} damages {what} at {damage.Offset}{(damage.Bytes == 0 ? "" : $" over {damage.Bytes}")}";
+        string what = corruption.Entry is { } index ? $"entry {index}" : corruption.IsIdentity ? "identity" : "hard-state";
+        return $"disk n{corruption.Node + 1} damages {what} at {corruption.Offset}{(corruption.Bytes == 0 ? "" : $" over {corruption.Bytes}")}";
     }
 
     private static string WriteRelease(ReleaseStep release)

@@ -22,8 +22,8 @@ internal enum CorruptionKind : byte
 /// <param name="Node">The node whose disk is corrupted.</param>
 /// <param name="Role">The role of the region, or null for the first record of a segment, of any kind.</param>
 /// <param name="Back">Which region with that role is corrupted: 0 is the newest, 1 is the one before it, and so on, wrapping around.</param>
-/// <param name="Harm">How the region is corrupted.</param>
-internal sealed record DamageStep(int Node, RegionRole? Role, int Back, CorruptionKind Harm) : NodeStep(Node);
+/// <param name="Kind">How the region is corrupted.</param>
+internal sealed record DamageStep(int Node, RegionRole? Role, int Back, CorruptionKind Kind) : NodeStep(Node);
 
 /// <summary>
 /// The next write of log records is misdirected. It lands the given number of sectors too early, or at the beginning of the segment, and is missing from its

@@ -6,16 +6,16 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>Finds and corrupts the region that a <see cref="DamageStep"/> targets.</summary>
-internal static class AimedDamage
+internal static class TargetedCorruption
 {
     /// <summary>
     /// Finds the targeted region. A record qualifies only if a later durable record says that it was synced, because the corruption would otherwise look like a
     /// torn write (docs/internals/wal-format.md).
     /// </summary>
-    public static DiskRegion? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
+    public static DiskRegion? Find(SimulatedDisk disk, DamageStep step, int repairBytesMax)
     {
-        DiskTruth durable = ReadDurable(disk, mendBytesMax);
-        var truth = new DiskTruth(disk, mendBytesMax);
+        DiskTruth durable = ReadDurable(disk, repairBytesMax);
+        var truth = new DiskTruth(disk, repairBytesMax);
         IEnumerable<DiskRegion> meant = step.Role is { } role
             ? truth.Places.Where(place => place.Role == role)
             : truth.Log.Where((place, at) => place.Role != RegionRole.Header && truth.Log[at - 1].Role == RegionRole.Header);
@@ -23,15 +23,15 @@ internal static class AimedDamage
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
         // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.
-        bool IsNoTear(DiskRegion place) => step.Harm == CorruptionKind.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
+        bool IsNoTear(DiskRegion place) => step.Kind == CorruptionKind.Bit && place.Length <= Math.Min(repairBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
     }
 
     /// <summary>Reads what survives any power loss.</summary>
-    public static DiskTruth ReadDurable(SimulatedDisk disk, int mendBytesMax)
+    public static DiskTruth ReadDurable(SimulatedDisk disk, int repairBytesMax)
     {
         using SimulatedDisk synced = AfterPowerLoss(disk);
-        return new DiskTruth(synced, mendBytesMax);
+        return new DiskTruth(synced, repairBytesMax);
     }
 
     /// <summary>Returns whether the region's bytes survive any power loss unchanged.</summary>
@@ -42,17 +42,17 @@ internal static class AimedDamage
             .SequenceEqual(disk.Peek(place.File).Skip(place.Offset).Take(place.Length));
     }
 
-    public static void Apply(SimulatedDisk disk, DiskRegion place, CorruptionKind harm, ref DeterministicRandom random)
+    public static void Apply(SimulatedDisk disk, DiskRegion place, CorruptionKind corruptionKind, ref DeterministicRandom random)
     {
         byte[] content = disk.Peek(place.File);
 
         // Half of the time, start within the leading header fields.
-        int from = harm is CorruptionKind.Bit or CorruptionKind.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
-        int count = harm switch { CorruptionKind.Bit => 1, CorruptionKind.Garbage => (int)random.Between(1, 40), _ => place.Length };
+        int from = corruptionKind is CorruptionKind.Bit or CorruptionKind.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
+        int count = corruptionKind switch { CorruptionKind.Bit => 1, CorruptionKind.Garbage => (int)random.Between(1, 40), _ => place.Length };
         int shift = place.Offset >= place.Length ? -place.Length : place.Length;
         for (int at = place.Offset + from; at < place.Offset + Math.Min(place.Length, from + count); at++)
         {
-            long flips = harm switch
+            long flips = corruptionKind switch
             {
                 CorruptionKind.Bit => 1 << (int)random.Next(8),
                 CorruptionKind.Garbage => random.Between(1, 255),

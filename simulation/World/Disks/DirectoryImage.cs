@@ -41,10 +41,10 @@ internal sealed record DirectoryTruth
     public bool IsStaleCopy { get; init; }
 
     /// <summary>Whether any synced data has been corrupted.</summary>
-    public bool IsRotten { get; init; }
+    public bool IsCorrupted { get; init; }
 
     /// <summary>The corruption or data loss since the last completed startup.</summary>
-    public PastDamage Harm { get; init; }
+    public PastCorruption Corruption { get; init; }
 
     /// <summary>Whether a startup has failed because of corruption, so that the directory is not started again.</summary>
     public bool IsBroken { get; init; }

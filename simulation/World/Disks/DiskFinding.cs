@@ -7,7 +7,7 @@ internal enum DiskFinding : byte
     Whole,
 
     /// <summary>Part of the data is unreadable. The node starts, and is recovering.</summary>
-    Damaged,
+    Corrupted,
 
     /// <summary>The node cannot know which node it has voted for, and does not start.</summary>
     Unusable,

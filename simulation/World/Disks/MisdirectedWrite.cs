@@ -8,7 +8,7 @@ namespace DEngine.Simulation.World.Disks;
 /// overwritten. The cache hides this until a later record says that the write was synced. Before that, it would look like a torn write, for which there is no
 /// guarantee (docs/internals/wal-format.md).
 /// </summary>
-internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, int mendBytesMax)
+internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, int repairBytesMax)
 {
     private const int SectorBytes = 512;
 
@@ -33,7 +33,7 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
 
     /// <summary>Returns whether a later durable record says that the write was synced, and the written bytes are still there.</summary>
     public bool IsDue() => _written is not null && disk.Exists(File!) && Read(_written.Length).AsSpan().SequenceEqual(_written)
-        && AimedDamage.ReadDurable(disk, mendBytesMax) is var durable
+        && TargetedCorruption.ReadDurable(disk, repairBytesMax) is var durable
         && durable.Log.Exists(place => place.File == File && place.Offset + place.Length == _offset + _written.Length
             && place.Address + place.Length <= durable.WitnessedBefore);
 

@@ -60,7 +60,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         bool overtakes = isAhead && plan.Network.HeartbeatsOvertake;
         TimeSpan delay = DelayOf(name) + (overtakes ? TimeSpan.Zero : Transmission(ref link, frame.Length));
         Schedule(name, id, delay + (fate.Kind == FateKind.Late ? fate.Extra : TimeSpan.Zero), sent, fate.Kind == FateKind.Corrupted, overtakes);
-        if (fate.Kind == FateKind.Copied) Schedule(name, id, delay + fate.Extra, sent, isDamaged: false, overtakes);
+        if (fate.Kind == FateKind.Copied) Schedule(name, id, delay + fate.Extra, sent, isCorrupted: false, overtakes);
     }
 
     /// <summary>Returns the delay of a message between a client and a node, or null if the message is lost.</summary>
@@ -214,7 +214,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return frame with { Bytes = bytes };
     }
 
-    private void Schedule(in FrameName name, long id, TimeSpan delay, SimulatedFrame frame, bool isDamaged, bool overtakes)
+    private void Schedule(in FrameName name, long id, TimeSpan delay, SimulatedFrame frame, bool isCorrupted, bool overtakes)
     {
         TimeSpan arrival = queue.Now + delay;
         if (plan.Network.KeepsOrder && !overtakes)
@@ -224,7 +224,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
             link.LastArrival = arrival;
         }
 
-        EventKind kind = isDamaged ? EventKind.DeliverDamaged : EventKind.Deliver;
+        EventKind kind = isCorrupted ? EventKind.DeliverCorrupted : EventKind.Deliver;
         queue.At(arrival, new SimulationEvent(kind, name.To, From: name.From, Number: id, Frame: frame));
     }
 

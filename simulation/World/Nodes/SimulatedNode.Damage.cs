@@ -30,8 +30,8 @@ internal sealed partial class SimulatedNode
     private readonly long[] _passes = new long[2];
 
     /// <summary>Whether the log has had unrepairable corruption at some time in this incarnation.</summary>
-    private bool _wasLogHurt;
-    private bool _hasNewDamage;
+    private bool _wasLogCorrupted;
+    private bool _hasNewCorruption;
     private int _readsReported;
 
     /// <summary>What a startup would find on the disk, as of the last call of <see cref="LookAtDisk"/>.</summary>
@@ -54,7 +54,7 @@ internal sealed partial class SimulatedNode
             return true;
         }
 
-        OnRotten(place.File);
+        OnCorrupted(place.File);
         DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, Position, where);
         int count = Faults.CountConfirmed(place.File, place.Offset, Math.Min(bytes, content.Length - (int)place.Offset));
         for (int bit = 0; bit < 8 * count; bit++)
@@ -71,7 +71,7 @@ internal sealed partial class SimulatedNode
     public void AddBadSector(long value, int bytes)
     {
         if (Node is null || Pages?.LocateValue(value) is not { } place || !Disk.Exists(place.File)) return;
-        OnRotten(place.File);
+        OnCorrupted(place.File);
         long valuesEnd = Pages.Store.Volume.Pages.First(page => PageName.Of(page.Number) == place.File).Head.SummaryOffset;
         Faults.Sectors.Add(place.File, place.Offset, Math.Clamp(bytes, 1, valuesEnd - place.Offset));
     }
@@ -79,45 +79,45 @@ internal sealed partial class SimulatedNode
     /// <summary>Flips one bit, whether or not it is synced.</summary>
     public void FlipBit(string file, long offset, int bit)
     {
-        OnRotten(file);
+        OnCorrupted(file);
         Disk.FlipBit(file, offset, bit);
     }
 
     /// <summary>Corrupts a region that is selected by its role. Returns false if no such region is known to be durable.</summary>
-    public bool Damage(DamageStep step)
+    public bool Corrupt(DamageStep step)
     {
-        if (AimedDamage.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
-        OnRotten(place.File);
+        if (TargetedCorruption.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
+        OnCorrupted(place.File);
         DeterministicRandom random = _draws.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
 
         // Flipped bits survive a power loss. If the power loss restored an older copy underneath them, the three copies would combine into a fourth one with a
         // valid checksum.
-        bool mayForge = step.Harm == CorruptionKind.Misdirected && place.Role == RegionRole.Copy && !AimedDamage.IsDurable(Disk, place);
-        AimedDamage.Apply(Disk, place, mayForge ? CorruptionKind.Garbage : step.Harm, ref random);
+        bool mayForge = step.Kind == CorruptionKind.Misdirected && place.Role == RegionRole.Copy && !TargetedCorruption.IsDurable(Disk, place);
+        TargetedCorruption.Apply(Disk, place, mayForge ? CorruptionKind.Garbage : step.Kind, ref random);
         return true;
     }
 
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
-    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastDamage.None) || HasLostValue;
+    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Corruption != PastCorruption.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
-    public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
+    public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasCorruptedPage : Pages?.HasLostValue() == true);
 
     /// <summary>Whether any page is corrupted beyond repair, including a page that only a checkpoint refers to.</summary>
-    public bool HasDamagedPage => _hitPages.Any(IsBeyondRepair);
+    public bool HasCorruptedPage => _hitPages.Any(IsBeyondRepair);
 
     /// <summary>Whether the node may encounter corruption. From the node's point of view, a failed read is corruption too.</summary>
-    public bool MayMeetDamage => _hitPages.Count > 0 || Faults.HasFailedRead;
+    public bool MayEncounterCorruption => _hitPages.Count > 0 || Faults.HasFailedRead;
 
     /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
-        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Harm != PastDamage.None);
+        _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Corruption != PastCorruption.None);
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
-    public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Harm);
+    public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Corruption);
 
     private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
         && (Faults.Sectors.AreIn(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
@@ -125,21 +125,21 @@ internal sealed partial class SimulatedNode
     private void ShowMisdirectedWrite()
     {
         if (Faults.Misdirected is not { } write || !write.IsDue()) return;
-        OnRotten(write.File!);
+        OnCorrupted(write.File!);
         write.Show();
         Faults.Struck.Add(write.Step);
         Faults.Misdirected = null;
     }
 
-    private void OnRotten(string file)
+    private void OnCorrupted(string file)
     {
-        _truth = _truth with { IsRotten = true };
+        _truth = _truth with { IsCorrupted = true };
         if (PageName.TryParse(file, out long page)) _hitPages.Add(page);
         _world.Contents.Add(Quantity.Damages);
-        Home.Rotten.OnCorrupting(Id, file, Disk.Peek(file));
-        _hasNewDamage = true;
+        Home.CorruptedSnapshots.OnCorrupting(Id, file, Disk.Peek(file));
+        _hasNewCorruption = true;
         _passes.AsSpan().Clear();
-        DamageCount++;
+        CorruptionCount++;
     }
 
     /// <summary>Sets <see cref="Finding"/> to what a startup would find, by trying one on a copy of the disk.</summary>
@@ -151,7 +151,7 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Tries a startup on a copy of the disk. Returns a description of the corruption that it finds, or an empty string if there is none.</summary>
-    public string FindDamage() => TryStart().Damage;
+    public string FindCorruption() => TryStart().Damage;
 
     /// <summary>
     /// Tries a startup on a copy of the disk. Returns the finding, and the startup's description of any corruption, which is empty if there is none.
@@ -173,11 +173,11 @@ internal sealed partial class SimulatedNode
                 MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
-            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimDamage(Durable.Settled), judge.Harm);
-            string damage = found.Storage.Damage;
+            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimCorruption(Durable.Settled), judge.Corruption);
+            string corruption = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
-            if (repairs > 0) damage = $"{repairs} regions to repair; {damage}";
-            return (found.Storage.Recovery == RecoveryReason.Damaged ? DiskFinding.Damaged : DiskFinding.Whole, damage);
+            if (repairs > 0) corruption = $"{repairs} regions to repair; {corruption}";
+            return (found.Storage.Recovery == RecoveryReason.Damaged ? DiskFinding.Corrupted : DiskFinding.Whole, corruption);
         }
         catch (StorageDamagedException unusable)
         {
@@ -188,8 +188,8 @@ internal sealed partial class SimulatedNode
 
     private void BeforeScrub()
     {
-        _wasLogHurt |= _hasNewDamage && ReadTruth(Disk).IsLogCorrupted;
-        _hasNewDamage = false;
+        _wasLogCorrupted |= _hasNewCorruption && ReadTruth(Disk).IsLogCorrupted;
+        _hasNewCorruption = false;
     }
 
     private void OnScrubbed(in ScrubStep step, bool isLog)
@@ -199,7 +199,7 @@ internal sealed partial class SimulatedNode
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
 
         // From the node's point of view a failed read is corruption, so each failed read justifies one report.
-        bool isTrue = IsCorrupted && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
+        bool isTrue = IsCorrupted && (step.Damage.Length == 0 || !isLog || _wasLogCorrupted);
         if (!isTrue && ++_readsReported > Faults.FailedReads)
             throw new ViolationException($"SCRUB {Id} reports corruption where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
     }

@@ -33,7 +33,7 @@ internal sealed partial class SimulatedNode
     public TimeSpan EmptySince { get; set; } = TimeSpan.MinValue / 2;
 
     /// <summary>Whether any synced data has been corrupted.</summary>
-    public bool IsCorrupted => _truth.IsRotten;
+    public bool IsCorrupted => _truth.IsCorrupted;
 
     /// <summary>Whether the node has found corruption in its log and no longer starts, so that the other nodes must do without it.</summary>
     public bool IsBroken
@@ -135,7 +135,7 @@ internal sealed partial class SimulatedNode
         Disk.Erase();
         Durability?.Disk = new();
         Faults.Sectors.Clear();
-        _truth = _truth with { IsRotten = false, Harm = default };
+        _truth = _truth with { IsCorrupted = false, Corruption = default };
     }
 
     /// <summary>Treats the directory as new. It has no log, so the next startup generates a new identity (Z8).</summary>
@@ -149,8 +149,8 @@ internal sealed partial class SimulatedNode
             Identity = _world.IdentityOf(Position, ++_drawn),
             Home = home,
             WasWiped = true,
-            IsRotten = _truth.IsRotten,
-            Harm = _truth.Harm,
+            IsCorrupted = _truth.IsCorrupted,
+            Corruption = _truth.Corruption,
         };
         _hasLostPower = _mayLackUnsynced = false;
         _machineNote.Remove();

@@ -145,10 +145,10 @@ internal sealed partial class SimulatedNode
     private void LoseEnd(string file, int bytes, long end)
     {
         if (!Disk.Shown().Contains(file, StringComparer.Ordinal)) return;
-        OnRotten(file);
-        PastDamage harm = IsSegment(file) ? PastDamage.Log : file == HardStateFile.Name ? PastDamage.Copy : PastDamage.Snapshot;
-        bool isGone = harm == PastDamage.Copy || (bytes == 0 && harm == PastDamage.Log && Segments().Length == 1);
-        _truth = _truth with { Harm = _truth.Harm | harm | (isGone ? PastDamage.Files : 0) };
+        OnCorrupted(file);
+        PastCorruption corruptionKind = IsSegment(file) ? PastCorruption.Log : file == HardStateFile.Name ? PastCorruption.Copy : PastCorruption.Snapshot;
+        bool isGone = corruptionKind == PastCorruption.Copy || (bytes == 0 && corruptionKind == PastCorruption.Log && Segments().Length == 1);
+        _truth = _truth with { Corruption = _truth.Corruption | corruptionKind | (isGone ? PastCorruption.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
         else Disk.Truncate(file, Math.Max(0, end - bytes));
     }
@@ -172,7 +172,7 @@ internal sealed partial class SimulatedNode
 
     private void Garble(Found record, ref DeterministicRandom random)
     {
-        OnRotten(record.File);
+        OnCorrupted(record.File);
         for (int at = 0; at < record.Length; at++)
         {
             int flips = (int)random.Between(1, 256);
@@ -188,21 +188,21 @@ internal sealed partial class SimulatedNode
     {
         const int Checksum = sizeof(uint);
         byte[] sound = Disk.Peek(record.File).AsSpan((int)record.Offset + Checksum, record.Length - Checksum).ToArray();
-        byte[] damaged = [.. sound];
+        byte[] corrupted = [.. sound];
         int count = 5 + (int)random.Next(record.Length - RecordHeader.Bytes - 12);
-        ImitatedFlip.Apply(damaged, RecordHeader.Bytes - Checksum, count, 8 * (sound.Length - 1), ref random);
+        ImitatedFlip.Apply(corrupted, RecordHeader.Bytes - Checksum, count, 8 * (sound.Length - 1), ref random);
 
         // Applied twice to one record, the imitation cancels out. That forges a valid checksum, which no reader can detect (LongRecordTests).
-        byte[] whole = [.. Disk.Peek(record.File).AsSpan((int)record.Offset, Checksum), .. damaged];
+        byte[] whole = [.. Disk.Peek(record.File).AsSpan((int)record.Offset, Checksum), .. corrupted];
         bool isForged = SegmentName.TryParse(record.File, out long sequence)
             && RecordHeader.ChecksumOf(whole, LogAddress.At(sequence, record.Offset)) == BitConverter.ToUInt32(whole);
         if (isForged) return;
-        OnRotten(record.File);
+        OnCorrupted(record.File);
         for (int at = 0; at < sound.Length; at++)
         {
             for (int bit = 0; bit < 8; bit++)
             {
-                if (((sound[at] ^ damaged[at]) >> bit & 1) != 0) Disk.FlipBit(record.File, record.Offset + Checksum + at, bit);
+                if (((sound[at] ^ corrupted[at]) >> bit & 1) != 0) Disk.FlipBit(record.File, record.Offset + Checksum + at, bit);
             }
         }
     }

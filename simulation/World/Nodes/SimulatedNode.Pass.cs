@@ -63,7 +63,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
         if (Pages is not { } pages) return true;
         if (!pages.TryRead(key, out KeyValueRecord? given))
-            return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, although nothing is corrupted: {pages.Store.Corruption}");
+            return MayEncounterCorruption ? false : throw new ViolationException($"PAGE {Id} cannot read a value, although nothing is corrupted: {pages.Store.Corruption}");
         _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
         return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves a value that differs from the one it wrote");
     }

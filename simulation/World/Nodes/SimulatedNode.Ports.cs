@@ -111,7 +111,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     }
 
     /// <summary>Checks that the parser detects a frame with a flipped bit. In production, the connection would be closed at this point.</summary>
-    public void OnDamagedFrame(int from, SimulatedFrame sent)
+    public void OnCorruptedFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
         if (frame.Status == FrameStatus.Frame) throw new ViolationException($"WIRE {Id} accepted a corrupted frame of {_world.IdOf(from)} as valid");
@@ -276,7 +276,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotResult()
     {
         long applied = Running.AppliedIndex;
-        bool wasDamaged = Pages?.Store.Corruption is not null;
+        bool wasCorrupted = Pages?.Store.Corruption is not null;
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
@@ -291,9 +291,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
-        bool isMended = wasDamaged && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
-        if (isMended) _world.Contents.Add(Quantity.MendedStates);
-        if ((Running.AppliedIndex != applied || isMended) && !HasDiverged && !LacksData) JudgeRestored();
+        bool wasRepaired = wasCorrupted && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
+        if (wasRepaired) _world.Contents.Add(Quantity.MendedStates);
+        if ((Running.AppliedIndex != applied || wasRepaired) && !HasDiverged && !LacksData) JudgeRestored();
         if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
@@ -520,8 +520,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MachineHalted halted:
                 OnHalted(halted);
                 break;
-            case PagesDamaged { Damage: { } damage } when !MayMeetDamage:
-                throw new ViolationException($"PAGE {Id} reports corruption where there is none: {damage}");
+            case PagesDamaged { Damage: { } corruption } when !MayEncounterCorruption:
+                throw new ViolationException($"PAGE {Id} reports corruption where there is none: {corruption}");
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.World.Nodes;
 internal sealed partial class SimulatedNode
 {
     /// <summary>A counter that increases whenever a file is corrupted or lost.</summary>
-    public long DamageCount { get; private set; }
+    public long CorruptionCount { get; private set; }
 
     /// <summary>How often an event has had to wait for the end of a pause.</summary>
     public long EventsPaused { get; set; }
@@ -40,11 +40,11 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Corrupts the record or file that the step names, if it exists on the disk.</summary>
-    public void DamageNamed(NamedDamageStep step)
+    public void CorruptNamed(NamedDamageStep step)
     {
         string file = step.IsIdentity ? DirectoryIdentity.FileName : HardStateFile.Name;
         if ((step.Entry is { } index ? FindRecordOf(index) : FindWhole(file)) is not { } place || step.Offset >= place.Length) return;
-        OnRotten(place.File);
+        OnCorrupted(place.File);
         int bits = Math.Max(1, 8 * Math.Min(step.Bytes, place.Length - step.Offset));
         for (int bit = 0; bit < bits; bit++) Disk.FlipBit(place.File, place.Offset + step.Offset + (bit / 8), bit % 8);
     }

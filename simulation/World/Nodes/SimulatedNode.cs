@@ -209,7 +209,7 @@ internal sealed partial class SimulatedNode
         _wakeAt = TimeSpan.MaxValue;
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
-        (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
+        (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
         bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
@@ -224,7 +224,7 @@ internal sealed partial class SimulatedNode
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
         StartupChecker? judge = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
-        _truth = _truth with { Harm = judge?.Harm ?? default };
+        _truth = _truth with { Corruption = judge?.Corruption ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
@@ -240,10 +240,10 @@ internal sealed partial class SimulatedNode
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimCorruption(Durable.Settled) ?? false, _truth.Corruption);
         judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
         JudgeStart(recovery, wasAsStopped);
-        _truth = _truth with { Harm = default };
+        _truth = _truth with { Corruption = default };
         _world.Contents.Add(Quantity.Starts);
         Home.Checker.OnRecovered(Position, Id, recovery);
         _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
@@ -268,11 +268,11 @@ internal sealed partial class SimulatedNode
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
         Pages?.HasStarted = true;
-        WatchSaves(hasLostSnapshot: judge?.Harm.HasFlag(PastDamage.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
+        WatchSaves(hasLostSnapshot: judge?.Corruption.HasFlag(PastCorruption.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new NodeBehaviorChecker(
-            Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
+            Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.CorruptedSnapshots.WasHit(last), Now);
         _lateness = new LatenessChecker(Node, start.Options.Raft);
         _administration = new AdministrationChecker(
             Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now, () => _tenure is { HasStopped: false });

@@ -106,7 +106,7 @@ internal sealed class SimulatedPages : IPageReads
     public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Any(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
 
     /// <returns>The name of a page of the state in which live data is corrupted, or an empty string if there is none.</returns>
-    public string FindCorruptedPage() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
+    public string FindCorruptedPage() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } corrupted ? PageName.Of(corrupted.Number) : "";
 
     /// <returns>A description of a useless file on the disk of a node whose faults have ended, or an empty string if there is none.</returns>
     public string FindLeftovers(bool isLeader, int images)

@@ -21,10 +21,10 @@ internal static class ArchiveMerge
             job.IsFileMissing = true;
             throw new IOException("An archived log file is missing. Another node may have merged it into a larger file while it was the leader.", gone);
         }
-        catch (InvalidDataException damage)
+        catch (InvalidDataException corruption)
         {
             job.IsFileCorrupted = true;
-            throw new IOException(damage.Message, damage);
+            throw new IOException(corruption.Message, corruption);
         }
 
         archive.Delete([.. job.Replaced.Select(run => ArchiveFile.Of(job.History, run).Name).Distinct()]);
@@ -53,13 +53,13 @@ internal static class ArchiveMerge
         {
             _ = ArchiveRun.Read(archive, merged);
         }
-        catch (InvalidDataException damage) when (firstSource != merged && damage.InnerException is not FileNotFoundException)
+        catch (InvalidDataException corruption) when (firstSource != merged && corruption.InnerException is not FileNotFoundException)
         {
             // Delete the merged file, because a reader would prefer it to the intact runs. It stays if another leader has already replaced those runs with a
             // file of the same name.
             ArchiveErrors.Open(archive, firstSource).Dispose();
             archive.Delete([merged.Name]);
-            throw new IOException($"The merged file {merged.Name} failed verification after it was written, so the original log files are kept.", damage);
+            throw new IOException($"The merged file {merged.Name} failed verification after it was written, so the original log files are kept.", corruption);
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class LostKeys
     public IEnumerable<KeyValuePair<byte[], KeyLoss>> All => _keys;
 
     /// <summary>The names of the page files that are missing or corrupted.</summary>
-    public SortedSet<string> DamagedPages { get; } = new(StringComparer.Ordinal);
+    public SortedSet<string> CorruptedPages { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The number of versions in pages whose summary is lost. Their key names are lost too, so any absent key may be one of them.</summary>
     public long UnnamedVersions { get; set; }

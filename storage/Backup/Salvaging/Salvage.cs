@@ -64,7 +64,7 @@ internal sealed class Salvage
     /// <exception cref="StorageDamagedException">This attempt has lost something that the next one may save.</exception>
     public void OnRead(NodeRecovery found)
     {
-        if (!LeavesKeysOut && found.Storage is { Recovery: RecoveryReason.Damaged, Damage: [_, ..] damage }) throw new StorageDamagedException(damage);
+        if (!LeavesKeysOut && found.Storage is { Recovery: RecoveryReason.Damaged, Damage: [_, ..] corruption }) throw new StorageDamagedException(corruption);
         Keys = (found.Restore is { } restore ? _loaded.GetValueOrDefault(restore) : null) ?? new LostKeys();
         _loaded.Clear();
     }
@@ -81,10 +81,10 @@ internal sealed class Salvage
         LogPosition newest = default;
         foreach (string name in copy.List())
         {
-            if ((SnapshotName.TryParse(name, out LogPosition last) || SnapshotName.TryParseDamaged(name, out last)) && last > newest) newest = last;
+            if ((SnapshotName.TryParse(name, out LogPosition last) || SnapshotName.TryParseCorrupted(name, out last)) && last > newest) newest = last;
         }
 
-        if (newest.Index > 0 && !copy.Exists(SnapshotName.Of(newest))) copy.Rename(SnapshotName.Damaged(newest), SnapshotName.Of(newest));
+        if (newest.Index > 0 && !copy.Exists(SnapshotName.Of(newest))) copy.Rename(SnapshotName.Corrupted(newest), SnapshotName.Of(newest));
     }
 
     private string SaveWithLeastLoss(Func<string> save)

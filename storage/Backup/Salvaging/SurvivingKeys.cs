@@ -25,7 +25,7 @@ internal sealed class SurvivingKeys
         {
             if (TryAdd(listed, position)) continue;
             _lastGap = position;
-            lost.DamagedPages.Add(PageName.Of(listed.Head.Number));
+            lost.CorruptedPages.Add(PageName.Of(listed.Head.Number));
             lost.UnnamedVersions += Enumerable.Range(0, listed.Slots).Count(listed.IsAlive);
         }
 
@@ -81,7 +81,7 @@ internal sealed class SurvivingKeys
         (Row record, Page page, int slot, int position, _) = version;
         if ((record.HasLongValue ? PageReader.ReadValue(_reads, page, slot, record) : record.Tail) is not { } value)
         {
-            _lost.DamagedPages.Add(PageName.Of(page.Number));
+            _lost.CorruptedPages.Add(PageName.Of(page.Number));
             _lost.Add(record.KeyBytes, KeyLoss.Lost);
             return null;
         }

@@ -50,7 +50,7 @@ public static class DirectoryIdentity
         bool isThere = isBetweenNames || disk.Exists(FileName);
         Found found = isThere ? Read(disk, isBetweenNames ? AgainName : FileName, hasLog) : default;
         if (found.Record is { } other && other.Owner != owner) throw Wrong(other.Owner, owner);
-        if (hasLog && found.Record is null) throw Damaged(isThere);
+        if (hasLog && found.Record is null) throw CorruptionError(isThere);
         if (!hasLog && isOnlyVoter && found.Record is { InLog: > 0 }) throw LogGone();
         if (isBetweenNames) disk.Rename(AgainName, FileName);
 
@@ -73,7 +73,7 @@ public static class DirectoryIdentity
         }
 
         disk.SyncDirectory();
-        bool isRepaired = found is { IsDamaged: true, Record: not null };
+        bool isRepaired = found is { IsCorrupted: true, Record: not null };
         return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs) { AuthRequirement = next.AuthRequirement };
     }
 
@@ -121,10 +121,10 @@ public static class DirectoryIdentity
         file.Read(0, bytes);
         IdentityRecord? first = IdentityRecord.TryRead(bytes[..IdentityRecord.Bytes]);
         IdentityRecord? second = IdentityRecord.TryRead(bytes[IdentityRecord.Bytes..]);
-        if (first is not { } one) return new Found(second, Copy: 1, IsDamaged: true);
-        if (second is not { } two) return new Found(one, Copy: 0, IsDamaged: true);
-        if (one.Identity != two.Identity && hasLog) return new Found(null, Copy: 0, IsDamaged: true);
-        return one.Incarnation.Starts < two.Incarnation.Starts ? new Found(two, Copy: 1, IsDamaged: false) : new Found(one, Copy: 0, IsDamaged: false);
+        if (first is not { } one) return new Found(second, Copy: 1, IsCorrupted: true);
+        if (second is not { } two) return new Found(one, Copy: 0, IsCorrupted: true);
+        if (one.Identity != two.Identity && hasLog) return new Found(null, Copy: 0, IsCorrupted: true);
+        return one.Incarnation.Starts < two.Incarnation.Starts ? new Found(two, Copy: 1, IsCorrupted: false) : new Found(one, Copy: 0, IsCorrupted: false);
     }
 
     /// <summary>Overwrites both copies. The copy that was read is written last, so that it stays intact until the other one is complete.</summary>
@@ -184,13 +184,13 @@ public static class DirectoryIdentity
         + "have since been added to the cluster, list the other voters in cluster.initial_cluster before you start the node, and then run 'dengine replace N', "
         + "where N is the node ID.");
 
-    private static StorageDamagedException Damaged(bool isThere) => new(
+    private static StorageDamagedException CorruptionError(bool isThere) => new(
         $"The file '{FileName}', which identifies the data directory and its node, {(isThere ? "cannot be read" : "is missing")}, but the directory contains a "
         + "log. The directory is corrupted, or is a partial copy of another one. Nothing has been changed. Restore the file or the whole directory if you can. "
         + $"{ResetAdvice.Text}");
 
     /// <param name="Record">The record, or null if neither copy can be trusted.</param>
     /// <param name="Copy">The copy that the record comes from.</param>
-    /// <param name="IsDamaged">Whether a copy could not be trusted.</param>
-    private readonly record struct Found(IdentityRecord? Record, int Copy, bool IsDamaged);
+    /// <param name="IsCorrupted">Whether a copy could not be trusted.</param>
+    private readonly record struct Found(IdentityRecord? Record, int Copy, bool IsCorrupted);
 }

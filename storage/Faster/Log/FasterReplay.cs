@@ -35,20 +35,20 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
     public void Run(FasterLogPages pages)
     {
         while (pages.TryRead(out ReadOnlySpan<byte> record)) Take(record, pages.Address);
-        if (_missing > 0 || _chain != commit.Chain || _extent != commit.Extent) throw Damage(pages.Address);
+        if (_missing > 0 || _chain != commit.Chain || _extent != commit.Extent) throw CorruptionAt(pages.Address);
     }
 
     private void Take(ReadOnlySpan<byte> bytes, long address)
     {
-        if (!FasterRecord.TryRead(bytes, _chain, out FasterRecord record, out uint checksum)) throw Damage(address);
+        if (!FasterRecord.TryRead(bytes, _chain, out FasterRecord record, out uint checksum)) throw CorruptionAt(address);
         bool continues = record.Kind == FasterRecordKind.Continuation;
-        if (continues != _missing > 0 || (continues && record.PayloadBytes != _missing)) throw Damage(address);
+        if (continues != _missing > 0 || (continues && record.PayloadBytes != _missing)) throw CorruptionAt(address);
         if (record.Stamp.Level.IsNewer) throw new IOException(record.Stamp.Level.Refusal("The log"));
         ReadOnlySpan<byte> payload = bytes[FasterRecord.HeaderBytes..];
         switch (record.Kind)
         {
             case FasterRecordKind.Entry:
-                if (record.Index < 1 || record.Index > _extent.Last + 1) throw Damage(address);
+                if (record.Index < 1 || record.Index > _extent.Last + 1) throw CorruptionAt(address);
                 Truncate(record.Index);
                 _extent.Append(record.Index);
                 Begin(record, address);
@@ -64,7 +64,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
             case FasterRecordKind.Continuation:
                 break;
             default:
-                throw Damage(address);
+                throw CorruptionAt(address);
         }
         payload.CopyTo(_payload.AsSpan(_payload.Length - _missing));
         _missing -= payload.Length;
@@ -90,5 +90,5 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         _places.RemoveRange(kept, _places.Count - kept);
     }
 
-    private StorageDamagedException Damage(long address) => FasterLogErrors.Record(address, _extent.Last + 1, commit.Extent.Last);
+    private StorageDamagedException CorruptionAt(long address) => FasterLogErrors.Record(address, _extent.Last + 1, commit.Extent.Last);
 }

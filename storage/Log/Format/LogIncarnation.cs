@@ -15,13 +15,13 @@ internal readonly record struct LogIncarnation(long BootId, RecoveryReason Recov
 
     /// <summary>Returns the value for the incarnation that begins when the log is opened.</summary>
     /// <param name="options">The options of the new incarnation.</param>
-    /// <param name="isDamaged">Whether a part of the log cannot be read.</param>
+    /// <param name="isCorrupted">Whether a part of the log cannot be read.</param>
     /// <param name="hasFailed">Whether the device failed while entries were not synced.</param>
-    public LogIncarnation Next(WriteAheadLogOptions options, bool isDamaged, bool hasFailed)
+    public LogIncarnation Next(WriteAheadLogOptions options, bool isCorrupted, bool hasFailed)
     {
         bool isLost = AcknowledgesUnsynced && (BootId != options.BootId || hasFailed);
         RecoveryReason reason = Recovery == RecoveryReason.Superseded ? Recovery
-            : isDamaged ? RecoveryReason.Damaged
+            : isCorrupted ? RecoveryReason.Damaged
             : Recovery == RecoveryReason.None && isLost ? RecoveryReason.UnsyncedLost
             : Recovery;
         return new LogIncarnation(options.AcknowledgesUnsynced ? options.BootId : 0, reason);

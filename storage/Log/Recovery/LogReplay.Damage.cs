@@ -13,11 +13,11 @@ internal sealed partial class LogReplay
     private readonly List<SegmentHeader> _lostHeaders = [];
     private readonly List<LostRegion> _lost = [];
     private readonly List<(LostRegion Place, LogAddress End)> _marked = [];
-    private readonly List<(long Sequence, string Text)> _damages = [];
+    private readonly List<(long Sequence, string Text)> _corruptions = [];
     private byte[] _repaired = [];
     private TailScan _behind;
-    private bool _isBehindDamage;
-    private long _damagedAt;
+    private bool _isAfterCorruption;
+    private long _corruptedAt;
 
     /// <summary>The bytes that have a flipped bit, and have to be rewritten with their original values.</summary>
     public IReadOnlyList<ByteRepair> Repairs => _repairs;
@@ -34,13 +34,13 @@ internal sealed partial class LogReplay
     public IReadOnlyList<LostRegion> Lost => _lost;
 
     /// <summary>Human-readable descriptions of each region that has become unreadable since the log was last complete.</summary>
-    public IReadOnlyList<string> Damages => _damages.ConvertAll(damage => damage.Text);
+    public IReadOnlyList<string> Corruptions => _corruptions.ConvertAll(corruption => corruption.Text);
 
     /// <summary>Whether a part of what was once durable cannot be read, and no later record says that the node lacks nothing.</summary>
-    public bool IsDamaged { get; private set; }
+    public bool IsCorrupted { get; private set; }
 
     /// <summary>Whether anything could not be read, even if it no longer matters by the end of the log.</summary>
-    public bool WasDamaged { get; private set; }
+    public bool WasCorrupted { get; private set; }
 
     /// <summary>Whether the log ends before data that was once durable. The number of lost entries is unknown.</summary>
     public bool IsTailLost { get; private set; }
@@ -55,13 +55,13 @@ internal sealed partial class LogReplay
     /// The entries after the last gap, if no unreadable data can have followed them, so that they were the end of the log. It is empty if there is no gap, or
     /// if the end of the log is uncertain.
     /// </summary>
-    public ReadOnlySpan<Entry> AfterLastGap => _isBehindDamage ? [] : _entries.AfterLastGap(_extent.First);
+    public ReadOnlySpan<Entry> AfterLastGap => _isAfterCorruption ? [] : _entries.AfterLastGap(_extent.First);
 
     /// <summary>The other entries that can be read after the first gap, in contiguous pieces.</summary>
     public IReadOnlyList<IReadOnlyList<Entry>> Pieces => _entries.PiecesAfterGap(_extent.First);
 
     /// <summary>Whether the unreadable data is not needed, because every entry is present, except for those that the snapshot covers.</summary>
-    public bool IsWhole => !IsTailLost && !_isBehindDamage && _entries.IsWhole(_extent.First) && _extent.First <= Snapshot.Index + 1;
+    public bool IsWhole => !IsTailLost && !_isAfterCorruption && _entries.IsWhole(_extent.First) && _extent.First <= Snapshot.Index + 1;
 
     /// <summary>
     /// Some or all entries before this index are missing, but are not needed because the snapshot covers them. It is 0 if there are no such entries.
@@ -75,7 +75,7 @@ internal sealed partial class LogReplay
     /// Whether the writer may have had a different log, durability mode or recovery reason at this point than the replay has. This also holds after corruption
     /// in segments that have since been dropped.
     /// </summary>
-    private bool IsInDoubt => IsDamaged || _isBehindDamage;
+    private bool IsInDoubt => IsCorrupted || _isAfterCorruption;
 
     private SegmentHeader? ReadHeader(long sequence)
     {
@@ -116,7 +116,7 @@ internal sealed partial class LogReplay
 
             // The checksum chain shows that no record is missing here, and a header only repeats the last vote before it.
             IsHardStateCertain = isVoteCertain;
-            _damagedAt = long.MaxValue;
+            _corruptedAt = long.MaxValue;
             Chain = chain ?? Chain;
             SegmentHeader guess = follows with { PreviousChecksum = Chain, GuessedAt = long.MaxValue };
             _lostHeaders.Add(guess);
@@ -130,7 +130,7 @@ internal sealed partial class LogReplay
         if (begins.IsGuess)
         {
             // Records that were written before the header was rebuilt do not account for this corruption.
-            _damagedAt = Math.Max(_damagedAt, begins.GuessedAt);
+            _corruptedAt = Math.Max(_corruptedAt, begins.GuessedAt);
             ReportLost(sequence, 0, "the segment header had to be rebuilt");
             return begins;
         }
@@ -174,7 +174,7 @@ internal sealed partial class LogReplay
         if (reader.TryReadRecord(address, end.Limit, out record, out payload) && record.PreviousChecksum == Chain) return true;
         if (end.IsAtChecksum && Chain == end.Checksum) return false;
         _behind = TailScan.Run(reader, address, isRecycled);
-        bool wasDurable = !end.IsTail || _behind.IsDamage || (end.IsLast && address.Packed < reach.Packed);
+        bool wasDurable = !end.IsTail || _behind.IsCorruption || (end.IsLast && address.Packed < reach.Packed);
 
         // A segment that has a successor was synced, even if corruption in the successor hides where it ends (D8).
         wasDurable |= !end.IsLast && _behind.HasRecords;
@@ -204,7 +204,7 @@ internal sealed partial class LogReplay
         bool isEntry = record.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;
         if (isEntry) _behind = _behind with { HighestIndex = Math.Max(_behind.HighestIndex, record.Index) };
         ReportLost(address.Sequence, address.Offset, "the record is intact except for one bit");
-        _damagedAt = long.MaxValue;
+        _corruptedAt = long.MaxValue;
         _lost.Add(new LostRegion(address, (int)record.Total, Chain, record.Checksum));
         Chain = record.Checksum;
         address = LogAddress.At(address.Sequence, address.Offset + record.Total);
@@ -231,10 +231,10 @@ internal sealed partial class LogReplay
             return false;
         }
 
-        ReportLost(bad.Sequence, bad.Offset, _behind.IsDamage
+        ReportLost(bad.Sequence, bad.Offset, _behind.IsCorruption
             ? $"the record at offset {_behind.WitnessOffset} shows that this data had been fsynced"
             : end.IsLast ? WitnessOfCopy : "a later segment shows that this data had been fsynced");
-        _damagedAt = long.MaxValue;
+        _corruptedAt = long.MaxValue;
         if (!isFound) address = LogAddress.At(bad.Sequence, Math.Max(end.Limit, bad.Offset + RecordHeader.Bytes));
         uint next = isFound ? record.PreviousChecksum : end.Checksum;
         _lost.Add(new LostRegion(bad, (int)(address.Offset - bad.Offset), Chain, next));
@@ -262,7 +262,7 @@ internal sealed partial class LogReplay
     /// </summary>
     private void MarkAgain()
     {
-        if (!IsDamaged) return;
+        if (!IsCorrupted) return;
         foreach ((LostRegion place, LogAddress end) in _marked)
         {
             if (end.Packed > End.Packed && place.Address.Sequence >= FirstNeeded) _lost.Add(place);
@@ -280,28 +280,28 @@ internal sealed partial class LogReplay
     private void ReportLost(long sequence, long offset, string witness)
     {
         _entries.OnUnreadableRegion();
-        IsDamaged = true;
-        WasDamaged = true;
-        _isBehindDamage = true;
+        IsCorrupted = true;
+        WasCorrupted = true;
+        _isAfterCorruption = true;
         Gaps.Open(sequence);
         IsHardStateCertain = false;
         long highest = Math.Max(_behind.HighestIndex, _extent.Last);
-        _damages.Add((sequence, LogErrors.Describe(SegmentName.Of(sequence), offset, _extent.Last + 1, highest, witness)));
+        _corruptions.Add((sequence, LogErrors.Describe(SegmentName.Of(sequence), offset, _extent.Last + 1, highest, witness)));
     }
 
     /// <summary>
     /// Forgets the corruption in the segments before the given one. They are not needed, nor is what was lost in them, because a snapshot covers it or later
     /// records have replaced it. Such segments remain after a crash between the drop record and the deletion of the files.
     /// </summary>
-    private void ForgetDamageBefore(long firstNeeded)
+    private void ForgetCorruptionBefore(long firstNeeded)
     {
-        if (!IsDamaged) return;
-        _damages.RemoveAll(damage => damage.Sequence < firstNeeded);
+        if (!IsCorrupted) return;
+        _corruptions.RemoveAll(corruption => corruption.Sequence < firstNeeded);
         _lost.RemoveAll(place => place.Address.Sequence < firstNeeded);
         _lostHeaders.RemoveAll(header => header.Sequence < firstNeeded);
-        if (_damages.Count > 0) return;
-        IsDamaged = false;
-        _damagedAt = 0;
+        if (_corruptions.Count > 0) return;
+        IsCorrupted = false;
+        _corruptedAt = 0;
         _entries.ForgetPieces();
         TakeSound();
     }
@@ -331,29 +331,29 @@ internal sealed partial class LogReplay
     {
         if (life.Recovery == RecoveryReason.None) _entries.EndFill();
         if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
-        if (IsDamaged && life.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
+        if (IsCorrupted && life.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
         {
             // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the
             // gap.
             _entries.BeginIncarnation(_extent.First);
         }
-        else if (IsDamaged && at.Packed >= _damagedAt)
+        else if (IsCorrupted && at.Packed >= _corruptedAt)
         {
             // From here on, the log consisted of what the node had been given at startup: the entries before the first gap (damage-before-everything.scenario).
             _entries.ForgetBehindGap(_extent.First);
             _entries.BeginIncarnation(_extent.First);
             TakeSound();
-            _isBehindDamage = false;
+            _isAfterCorruption = false;
             if (life.Recovery == RecoveryReason.None)
             {
-                _damages.Clear();
-                IsDamaged = false;
+                _corruptions.Clear();
+                IsCorrupted = false;
             }
         }
 
-        if (!IsDamaged && life.Recovery == RecoveryReason.None) _entries.ForgetPieces();
-        if (!IsDamaged && life.Recovery == RecoveryReason.None) Gaps.EndRecovery(at.Sequence);
-        else if (!IsDamaged) Gaps.Close();
+        if (!IsCorrupted && life.Recovery == RecoveryReason.None) _entries.ForgetPieces();
+        if (!IsCorrupted && life.Recovery == RecoveryReason.None) Gaps.EndRecovery(at.Sequence);
+        else if (!IsCorrupted) Gaps.Close();
         Life = life;
     }
 }

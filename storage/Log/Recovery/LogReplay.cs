@@ -40,10 +40,10 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     /// <inheritdoc cref="DroppedPrefix.Before"/>
     /// <remarks>The record of a drop may have been lost. If the first segments are gone, an intact log shows the drop by where it begins (D10).</remarks>
-    public long DroppedBefore => IsDamaged || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
+    public long DroppedBefore => IsCorrupted || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
 
     /// <inheritdoc cref="LogRecovery.CompleteThroughBeforeTruncation"/>
-    public long WholeBeforeCut => IsDamaged || MayLackEnd ? 0 : _cut.LastIndex;
+    public long WholeBeforeCut => IsCorrupted || MayLackEnd ? 0 : _cut.LastIndex;
 
     public HardState HardState { get; private set; }
 
@@ -115,9 +115,9 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
         // The unreadable data may have been the record that the missing segments are not needed, either now or in an earlier opening that ended before it
         // rewrote that record. Corruption that the node has recovered from is no explanation, because the opening that found it wrote the record first.
-        bool isNoteLost = IsDamaged || Life.Recovery == RecoveryReason.Damaged;
+        bool isNoteLost = IsCorrupted || Life.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
-        if (!IsDamaged) return;
+        if (!IsCorrupted) return;
         Cover();
         TakeSound();
     }
@@ -166,15 +166,15 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     private void Apply(in RecordHeader record, ReadOnlySpan<byte> payload, string name, LogAddress address)
     {
-        _entries.IsSeen = address.Packed >= _damagedAt;
+        _entries.IsSeen = address.Packed >= _corruptedAt;
         Chain = record.Checksum;
         SyncedThrough = LogAddress.Unpack(record.SyncedThrough);
         if (record.Stamp.Level.IsNewer) throw new IOException(record.Stamp.Level.Refusal("The log"));
-        _cut.OnRecord(record, IsDamaged ? RecoveryReason.Damaged : Life.Recovery, _extent);
+        _cut.OnRecord(record, IsCorrupted ? RecoveryReason.Damaged : Life.Recovery, _extent);
         switch (record.Kind)
         {
             case RecordKind.Entry:
-                if (!_isBehindDamage && _isStartKnown && (record.Index < 1 || record.Index > _extent.Last + 1))
+                if (!_isAfterCorruption && _isStartKnown && (record.Index < 1 || record.Index > _extent.Last + 1))
                 {
                     // The record is valid but impossible here, so the records that should precede it are missing.
                     throw LogErrors.Entry(name, address.Offset, _extent.Last + 1, record.Index);
@@ -186,7 +186,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 _dropped.Append(record.Index);
                 break;
             case RecordKind.Restart:
-                _isBehindDamage = false;
+                _isAfterCorruption = false;
 
                 // This record was written to an empty log. The records that emptied the log may be in segments that have been dropped since.
                 _entries.Clear();
@@ -210,13 +210,13 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 _entries.Drop(record.Index);
                 FirstNeeded = record.Term;
                 Gaps.Drop(FirstNeeded);
-                ForgetDamageBefore(FirstNeeded);
+                ForgetCorruptionBefore(FirstNeeded);
                 break;
             case RecordKind.Lost:
                 Chain = (uint)record.Term;
 
                 // Records that were written before this region was marked do not account for its corruption.
-                _damagedAt = Math.Max(_damagedAt, record.Index);
+                _corruptedAt = Math.Max(_corruptedAt, record.Index);
                 _marked.Add((new LostRegion(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
                 ReportLost(address.Sequence, address.Offset, "this data was previously marked as lost");
                 break;
@@ -247,7 +247,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     private void Truncate(long from)
     {
         _extent.Truncate(from);
-        _entries.Truncate(from, IsDamaged);
+        _entries.Truncate(from, IsCorrupted);
     }
 
     private void Fill(in Entry entry)
@@ -277,7 +277,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         if (!_isStartKnown) _extent = new LogExtent(record.Index, record.Index);
         else if (record.Index == _extent.Last + 1) _extent.Append(record.Index);
         else _extent = new LogExtent(_extent.First, record.Index);
-        (_isBehindDamage, _isStartKnown) = (false, true);
+        (_isAfterCorruption, _isStartKnown) = (false, true);
     }
 }
 

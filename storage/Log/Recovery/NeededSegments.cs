@@ -22,7 +22,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
         try
         {
             replay.Run(sequences);
-            if (!replay.WasDamaged || sequences[0] >= replay.FirstNeeded) return null;
+            if (!replay.WasCorrupted || sequences[0] >= replay.FirstNeeded) return null;
             firstNeeded = replay.FirstNeeded;
         }
         catch (StorageDamagedException)
@@ -54,17 +54,17 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
             if (!isBelieved)
             {
                 TailScan behind = TailScan.Run(reader, address, isRecycled);
-                bool wasDurable = !isLast || behind.IsDamage || address.Packed < reach.Packed;
+                bool wasDurable = !isLast || behind.IsCorruption || address.Packed < reach.Packed;
                 var place = new RecordLocation(address, reader.Length, chain, !wasDurable, isRecycled, options.MendBytesMax);
-                RecordCorruption damage = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
-                if (damage == RecordCorruption.Unknown)
+                RecordCorruption corruption = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
+                if (corruption == RecordCorruption.Unknown)
                 {
                     offset = wasDurable && behind.HasRecords ? FindRecordBehind(reader, address) : reader.Length;
                     continue;
                 }
 
                 RecordHeader.TryRead(repaired, sequence, out record);
-                isBelieved = damage == RecordCorruption.Bit;
+                isBelieved = corruption == RecordCorruption.Bit;
             }
 
             if (isBelieved && record.Kind == RecordKind.Drop) firstNeeded = Math.Min(record.Term, sequence);

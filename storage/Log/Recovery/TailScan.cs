@@ -6,7 +6,7 @@ namespace DEngine.Storage.Wal.Recovery;
 /// Scans everything after the first invalid record of the last segment, to distinguish a torn tail from corruption. Any later valid record that was written
 /// when the invalid location was known to be durable proves corruption (D5).
 /// </summary>
-internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long HighestIndex, long TornEnd, bool HasRecords)
+internal readonly record struct TailScan(bool IsCorruption, long WitnessOffset, long HighestIndex, long TornEnd, bool HasRecords)
 {
     private const int StepBytes = 64 << 10;
     private const int Word = RecordHeader.Alignment;

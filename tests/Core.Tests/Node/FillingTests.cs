@@ -17,7 +17,7 @@ public sealed class FillingTests
     public void A_repair_response_closes_the_gap()
     {
         var world = new LoneNode();
-        Node node = Damaged(world);
+        Node node = Corrupted(world);
         Respond(node);
         Assert.Equal("1:1 1:2 1:3 1:4 1:5", Positions(node));
         Assert.False(node.Raft.IsRecovering);
@@ -28,7 +28,7 @@ public sealed class FillingTests
     public void A_repair_response_changes_nothing_once_a_leader_has_begun_to_send_the_rest()
     {
         var world = new LoneNode();
-        Node node = Damaged(world);
+        Node node = Corrupted(world);
         Entry[] given = [Entry(2, 3)];
         var append = new AppendRequest(2, new LogPosition(1, 2), 0, 1, given.Length);
         node.Deliver(Leader, default, LoneNode.Frame(buffer => MessageEncoder.Write(buffer, append, new(given))), TimeSpan.Zero);
@@ -69,7 +69,7 @@ public sealed class FillingTests
     }
 
     /// <summary>Entries 3 and 4 of five are lost.</summary>
-    private static Node Damaged(LoneNode world) => world.Start(3, start =>
+    private static Node Corrupted(LoneNode world) => world.Start(3, start =>
     {
         start.Log.Append(Entry(1, 1));
         start.Log.Append(Entry(1, 2));

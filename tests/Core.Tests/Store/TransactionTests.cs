@@ -115,7 +115,7 @@ public sealed class TransactionTests
         for (int i = 0; i < 5000; i++)
         {
             byte[] bytes = commands[random.Next(2) * random.Next(commands.Length)].Encode().Span.ToArray();
-            for (int damage = random.Next(3); damage > 0; damage--) bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 10 : 256);
+            for (int corruption = random.Next(3); corruption > 0; corruption--) bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 10 : 256);
             _store.Time += TimeSpan.FromMilliseconds(random.Next(100));
             byte[] reply = _store.Apply(bytes.AsSpan(0, random.Next(10) == 0 ? random.Next(bytes.Length) : bytes.Length));
             Assert.True(StoreReply.TryRead(reply) is not null || KeyValueReply.TryRead(reply, out _));

@@ -120,9 +120,9 @@ public sealed class LateAuthenticationTests
     [Fact]
     public async Task A_backup_of_a_directory_that_has_lost_its_users_still_requires_authentication()
     {
-        await using EngineCluster damaged = await LoseUsersAsync();
+        await using EngineCluster corrupted = await LoseUsersAsync();
         using var backup = new MemoryStream();
-        await EmbeddedEngine.SaveDirectoryAsync(damaged.DirectoryOf(2), backup);
+        await EmbeddedEngine.SaveDirectoryAsync(corrupted.DirectoryOf(2), backup);
 
         await using var cluster = new EngineCluster(1);
         backup.Position = 0;

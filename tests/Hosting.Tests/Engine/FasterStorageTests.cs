@@ -106,9 +106,9 @@ public sealed class FasterStorageTests
             file.Write(new byte[512]);
         }
 
-        StorageDamagedException damaged = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
-        Assert.Contains("address", damaged.Message, StringComparison.Ordinal);
-        Assert.Contains("dengine replace N", damaged.Message, StringComparison.Ordinal);
+        StorageDamagedException corrupted = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains("address", corrupted.Message, StringComparison.Ordinal);
+        Assert.Contains("dengine replace N", corrupted.Message, StringComparison.Ordinal);
     }
 
     private static void OnFaster(DEngineOptions options) =>

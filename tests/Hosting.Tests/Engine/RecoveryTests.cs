@@ -143,9 +143,9 @@ public sealed class RecoveryTests
         byte[] bytes = await File.ReadAllBytesAsync(log);
         bytes[5000] ^= 4;
         await File.WriteAllBytesAsync(log, bytes);
-        EmbeddedEngine mended = await cluster.StartNodeAsync(follower);
-        Assert.Equal((1, false, false), (mended.Metrics.LogRepairs, mended.Metrics.WasDamaged, mended.Metrics.IsRecovering));
-        await mended.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        EmbeddedEngine repaired = await cluster.StartNodeAsync(follower);
+        Assert.Equal((1, false, false), (repaired.Metrics.LogRepairs, repaired.Metrics.WasDamaged, repaired.Metrics.IsRecovering));
+        await repaired.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         await cluster.StopNodeAsync(follower);
 
         bytes = await File.ReadAllBytesAsync(log);

@@ -51,8 +51,8 @@ public sealed class ChangeTests
 
         await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Any.AdoptStateAsync(Name, 3));
         await cluster.Any.StateMachine<Shelf<Cheap>>().ProposeAsync(new Cheap());
-        EmbeddedEngine mended = await InstallAsync(cluster, 3, () => new Shelf<Cheap>(2));
-        Assert.Equal(20, await ReadAsync<Shelf<Cheap>, int>(mended, shelf => shelf.State.Sum(item => item.Price)));
+        EmbeddedEngine repaired = await InstallAsync(cluster, 3, () => new Shelf<Cheap>(2));
+        Assert.Equal(20, await ReadAsync<Shelf<Cheap>, int>(repaired, shelf => shelf.State.Sum(item => item.Price)));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_hook_that_throws_halts_the_state_machine_until_it_is_fixed_or_skipped(bool isMended)
+    public async Task A_hook_that_throws_halts_the_state_machine_until_it_is_fixed_or_skipped(bool isFixed)
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Diary(1));
         await cluster.Any.StateMachine<Diary>().ProposeAsync("begun");
@@ -129,7 +129,7 @@ public sealed class ChangeTests
         var halted = await Assert.ThrowsAsync<StateMachineHaltedException>(() => LinesAsync(cluster.Any));
         Assert.Contains("OnVersionRaised has failed", halted.Message, StringComparison.Ordinal);
 
-        if (isMended)
+        if (isFixed)
         {
             await InstallAsync(cluster, 1, () => new Diary(3));
         }
@@ -139,7 +139,7 @@ public sealed class ChangeTests
             await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.Any.SkipCommandAsync(Name, index)) is null);
         }
 
-        Assert.Equal(isMended ? "begun v1-v3" : "begun", await LinesAsync(cluster.Any));
+        Assert.Equal(isFixed ? "begun v1-v3" : "begun", await LinesAsync(cluster.Any));
     }
 
     [Fact]

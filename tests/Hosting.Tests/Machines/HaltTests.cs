@@ -103,7 +103,7 @@ public sealed class HaltTests
         // The backup contains the halted state machine's commands, so code that can save the state loses nothing.
         using var backup = new MemoryStream();
         await cluster.Any.WriteSnapshotAsync(backup);
-        await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsMended = true } } };
+        await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsFixed = true } } };
         await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(backup.ToArray()), next.OptionsOf(1).Cluster.DbRootDir, 1);
         Assert.Equal("first unsaveable", await ReadAsync(await next.StartNodeAsync(1)));
     }
@@ -120,7 +120,7 @@ public sealed class HaltTests
         using var backup = new MemoryStream();
         await EmbeddedEngine.SaveDirectoryAsync(cluster.DirectoryOf(1), backup, new EngineServices { StateMachines = cluster.StateMachines });
 
-        await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsMended = true } } };
+        await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsFixed = true } } };
         await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(backup.ToArray()), next.OptionsOf(1).Cluster.DbRootDir, 1);
         Assert.Equal($"first {command}", await ReadAsync(await next.StartNodeAsync(1)));
     }
@@ -204,17 +204,17 @@ public sealed class HaltTests
 
     private sealed class Notes() : JsonStateMachine<Page, string, string>(new Page([]))
     {
-        public bool IsMended { get; init; }
+        public bool IsFixed { get; init; }
 
         public string? FailsOn { get; set; }
 
         protected override (Page, string) Apply(Page page, string command, ApplyContext context) => command switch
         {
-            _ when command == FailsOn || (command == "poison" && !IsMended) => (page, "x".PadLeft(int.MaxValue)),
+            _ when command == FailsOn || (command == "poison" && !IsFixed) => (page, "x".PadLeft(int.MaxValue)),
             "ordinary" => throw new InvalidOperationException("insufficient funds"),
             "random reply" => (page, Guid.NewGuid().ToString()),
             "random state" => (page with { Lines = page.Lines.Add(Guid.NewGuid().ToString()) }, "ok"),
-            "unsaveable" when !IsMended => (new Page(page.Lines.Add(command), new UnlistedMark()), "ok"),
+            "unsaveable" when !IsFixed => (new Page(page.Lines.Add(command), new UnlistedMark()), "ok"),
             { Length: > 100 } => (page, "ignored"),
             _ => (page with { Lines = page.Lines.Add(command) }, "ok"),
         };

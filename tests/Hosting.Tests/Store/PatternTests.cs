@@ -71,8 +71,8 @@ public sealed class PatternTests
         Assert.Contains("n/2", spoilt.Unreadable["2"].Message, StringComparison.Ordinal);
         await using KeyView<Uri> links = await store.OpenJsonViewAsync<Uri>("links/", JsonSerializerOptions.Web);
         Assert.Equal(["none"], (await links.WaitForAsync(await store.PutAsync("links/none", "null"))).Unreadable.Keys);
-        KeyViewState<int> mended = await view.WaitForAsync(await store.PutJsonAsync("n/2", 22));
-        Assert.Equal((22, 1), (mended["2"], mended.Unreadable.Count));
+        KeyViewState<int> repaired = await view.WaitForAsync(await store.PutJsonAsync("n/2", 22));
+        Assert.Equal((22, 1), (repaired["2"], repaired.Unreadable.Count));
     }
 
     [Fact]

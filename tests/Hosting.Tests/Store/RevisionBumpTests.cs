@@ -102,9 +102,9 @@ public sealed class RevisionBumpTests
 
         await using var cluster = new EngineCluster(1) { StateMachines = { ["sum"] = () => new Sum() } };
         await RestoreAsync(backup, cluster, 1, Bump);
-        IReplicated<Sum> mended = (await cluster.StartNodeAsync(1)).StateMachine<Sum>();
-        Assert.Equal(12, await mended.ReadAsync(ReadConsistency.Linearizable, sum => sum.State.Total));
-        Assert.Equal(13, await mended.ProposeAsync(1));
+        IReplicated<Sum> repaired = (await cluster.StartNodeAsync(1)).StateMachine<Sum>();
+        Assert.Equal(12, await repaired.ReadAsync(ReadConsistency.Linearizable, sum => sum.State.Total));
+        Assert.Equal(13, await repaired.ProposeAsync(1));
     }
 
     [Fact]

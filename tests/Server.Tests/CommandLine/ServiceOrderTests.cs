@@ -15,7 +15,7 @@ public sealed class ServiceAdminTests
     [Fact]
     public async Task A_follower_shows_the_leaders_failures_of_a_call_and_gives_it_up()
     {
-        _till.Mend();
+        _till.Fix();
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, _till.Services.WithHttpApi());
         string follower = cluster.Endpoints[(int)(await cluster.WaitForLeaderAsync()).NodeId % 3];
         for (int order = 1; order <= 12; order++) await cluster[1].Service(Name).SendAsync(new Pay($"invoice/{order}", Bank.IsAway));
@@ -50,7 +50,7 @@ public sealed class ServiceAdminTests
         Assert.Matches("""\(result of call bad\)  Charge \S+  failed "bad"  -> KeyNotFoundException""", shown);
         string timer = IndexOf(@"\(timer now\)  Remind {}"), result = IndexOf("""\(result of call good\)  Charge \S+  answered "paid" """);
 
-        _till.Mend();
+        _till.Fix();
         Assert.Equal("till applied 1 of its failed timers and call results", await RunAsync(node, 0, "retry", Name, result));
         Assert.EndsWith("""(result of call good)  Charge "paid"  -> done""", await RunAsync(node, 0, "log", Name), StringComparison.Ordinal);
         Assert.Contains($"with index {result}", await RunAsync(node, 1, "retry", Name, result), StringComparison.Ordinal);

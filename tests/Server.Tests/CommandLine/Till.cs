@@ -7,7 +7,7 @@ internal sealed class Till
 {
     public const string Name = "till";
 
-    private volatile bool _isMended;
+    private volatile bool _isFixed;
 
     /// <summary>What the bank does with a payment.</summary>
     internal enum Bank
@@ -34,7 +34,7 @@ internal sealed class Till
     };
 
     /// <summary>Stops timers and results from throwing. This simulates a new release, so no node may be applying one meanwhile.</summary>
-    public void Mend() => _isMended = true;
+    public void Fix() => _isFixed = true;
 
     internal sealed record Pay(string Key, Bank Bank) : ICommand<bool>;
 
@@ -70,7 +70,7 @@ internal sealed class Till
             AddTimer<Remind>((count, _, _) => Next(count));
             AddCall<Charge, string>((count, _, _, _) => Next(count));
 
-            int Next(int count) => till._isMended ? count + 1 : throw new KeyNotFoundException();
+            int Next(int count) => till._isFixed ? count + 1 : throw new KeyNotFoundException();
         }
 
         private void Add<TCommand>(Action<TCommand, ApplyContext> act)

@@ -74,11 +74,11 @@ public sealed class CriticalAlertTests
     [Fact]
     public async Task DEnginePagesDamaged_is_shown_in_every_overview()
     {
-        using RealCluster cluster = await DamagedValue.StartAsync();
-        await DamagedValue.KillAndDamageAsync(cluster);
+        using RealCluster cluster = await CorruptedValue.StartAsync();
+        await CorruptedValue.KillAndCorruptAsync(cluster);
         cluster.Start(1);
         await cluster.PutAsync("again", "1");
-        using HttpResponseMessage read = await Http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/get?key={DamagedValue.Key}"));
+        using HttpResponseMessage read = await Http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/get?key={CorruptedValue.Key}"));
         await AssertShownAsync(cluster.Addresses[0], engine: null);
     }
 

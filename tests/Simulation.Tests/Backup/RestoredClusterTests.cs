@@ -71,7 +71,7 @@ public sealed class RestoredClusterTests
     {
         DeterministicRandom random = DeterministicRandom.For(1, 0);
         SnapshotId id = BackupFileChecker.Verify(Backup, ref random);
-        BackupFileChecker.JudgeDamaged(Backup, CreateStore, ref random);
+        BackupFileChecker.CheckCorrupted(Backup, CreateStore, ref random);
         Red("BAK", "verifies with damage", () => BackupFileChecker.JudgeUnverified(Backup, "with damage", ref random));
         Red("BAK", "is restored with damage", () => BackupFileChecker.JudgeUnrestored(Backup, "with damage", id, CreateStore()));
     }

@@ -88,7 +88,7 @@ public sealed class ExemptionTests
     public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
         ExemptionTracker book = new Stage().World.Excuses;
-        Assert.Equal((false, true), (book.ExcusesClaim(~PastDamage.Doubt), book.ExcusesClaim(PastDamage.Doubt)));
+        Assert.Equal((false, true), (book.ExcusesClaim(~PastCorruption.Doubt), book.ExcusesClaim(PastCorruption.Doubt)));
     }
 
     [Theory]

@@ -80,7 +80,7 @@ public sealed class LogFileTests : IDisposable
     public void The_startup_report_must_match_the_disk()
     {
         Write();
-        var judge = new StartupReportChecker(N1, Truth, PastDamage.None, PastDamage.None);
+        var judge = new StartupReportChecker(N1, Truth, PastCorruption.None, PastCorruption.None);
         NodeRecovery found = Start();
         judge.OnStarted(found, Truth);
         Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));

@@ -36,7 +36,7 @@ public sealed class StartupCheckerTests : IDisposable
 
     private DiskTruth Truth => new(_disk, Options.MendBytesMax);
 
-    private StartupChecker Judge => new(Node, Truth, PastDamage.None);
+    private StartupChecker Judge => new(Node, Truth, PastCorruption.None);
 
     private DiskRegion Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
 
@@ -50,7 +50,7 @@ public sealed class StartupCheckerTests : IDisposable
     {
         Flip(Third, bits);
         Assert.Equal(Owed, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
-        Assert.Equal((bits, isLoss), (Third.WrongBits, Judge.MayClaimDamage(Owed)));
+        Assert.Equal((bits, isLoss), (Third.WrongBits, Judge.MayClaimCorruption(Owed)));
     }
 
     [Fact]
@@ -103,9 +103,9 @@ public sealed class StartupCheckerTests : IDisposable
         NodeRecovery found = Start();
         found = found with { Storage = found.Storage with { Recovery = claim } };
         RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
-        bool isDamage = claim == RecoveryReason.Damaged;
-        checker.JudgeClaim(0, Node, found, hasLostPower: !isDamage, isHurt: isDamage, PastDamage.None);
-        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isDamage, isHurt: !isDamage, PastDamage.None));
+        bool isCorruption = claim == RecoveryReason.Damaged;
+        checker.JudgeClaim(0, Node, found, hasLostPower: !isCorruption, isCorrupted: isCorruption, PastCorruption.None);
+        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isCorruption, isCorrupted: !isCorruption, PastCorruption.None));
     }
 
     [Theory]

@@ -54,7 +54,7 @@ public sealed class DurableMachineTests
         var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}", $"{Settings}; snapshots no");
         Replica replica = stage[1].OwnReplica!;
         StateDirectory directory = replica.Code!.Durable!.Directories.Current!;
-        stage[1].Durability!.Disk.Harmed.Add(directory.Path);
+        stage[1].Durability!.Disk.Faulted.Add(directory.Path);
         directory.Corruption = new StorageDamagedException("A read has failed once.");
         replica.CheckFiles(stage.Raft(1).Log.Last);
         directory.Corruption = null;
@@ -110,7 +110,7 @@ public sealed class DurableMachineTests
         MachineDisk disk = Assert.IsType<DurableHost>(stage[1].Durability).Disk;
 
         // Neither a corrupted earlier directory nor a write that once failed is a reason.
-        disk.Harmed.Add(MachineDisk.NameOf("own", 1));
+        disk.Faulted.Add(MachineDisk.NameOf("own", 1));
         disk.Failed.Add(DirectoryOf(stage).Path);
         DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");
         Stage.Red("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));

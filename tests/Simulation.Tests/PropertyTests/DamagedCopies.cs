@@ -20,8 +20,8 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Occasionally copies the directory of a running simulated node, and runs <see cref="DamagedStarts"/> on the copy.</summary>
-internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
+/// <summary>Occasionally copies the directory of a running simulated node, and runs <see cref="CorruptedStartups"/> on the copy.</summary>
+internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
 {
     private const string Cluster = "simulated";
     private const int CopiesMax = 12;
@@ -48,7 +48,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         StartsOn(node, second).RunWithLostPart(ref _random);
     }
 
-    private DamagedStarts StartsOn(SimulatedNode node, SimulatedDisk copy) => new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
+    private CorruptedStartups StartsOn(SimulatedNode node, SimulatedDisk copy) => new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
         Start(node, copy, hasShortSegments ? node.LogOptionsForCopy() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : null));
 
     /// <summary>Checks a log that is older than its directory's identity, because the startups in between ran without this log (Z8).</summary>
@@ -58,8 +58,8 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         BeginLife(node, copy);
         DirectoryIdentity.OnLogOpened(copy);
         if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesAfterEnd: 0, Copies: [_, _] places })
-            AimedDamage.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
-        if (_random.Chance(0.7)) DamagedStarts.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
+            TargetedCorruption.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
+        if (_random.Chance(0.7)) CorruptedStartups.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
         for (int starts = 0; starts < 2; starts++)
         {
             if (Start(node, copy).Storage.Recovery != RecoveryReason.Superseded)
@@ -71,7 +71,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
     private void CheckForeignLog(SimulatedNode node, SimulatedDisk copy)
     {
         bool losesCopy = _random.Chance(0.5);
-        foreach (string file in copy.Shown().Where(file => losesCopy ? file == VoteCopy.File : IsSegment(file))) DamagedStarts.Lose(copy, file);
+        foreach (string file in copy.Shown().Where(file => losesCopy ? file == VoteCopy.File : IsSegment(file))) CorruptedStartups.Lose(copy, file);
         Assert.Equal(node.Identity, WriteAheadLog.OwnerOf(copy));
         Assert.Throws<ForeignStorageException>(() => Start(node, copy, node.LogOptionsForCopy() with { Owner = new NodeIdentity(~node.Identity.Value) }));
     }

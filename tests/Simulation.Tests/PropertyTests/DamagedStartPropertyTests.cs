@@ -5,7 +5,7 @@ using DEngine.Tests.Shared;
 namespace DEngine.Simulation.Tests.PropertyTests;
 
 /// <summary>Simulated clusters supply real data directories, and copies of them get more corruption than a cluster could survive.</summary>
-public sealed class DamagedStartPropertyTests
+public sealed class CorruptedStartupPropertyTests
 {
     [Fact]
     public void A_node_that_starts_on_a_corrupted_directory_has_all_its_data_or_knows_that_it_lacks_some()
@@ -14,7 +14,7 @@ public sealed class DamagedStartPropertyTests
         Seeds.ForEach(8, seed =>
         {
             RunPlan plan = RunPlan.Draw(seed) with { Machine = null };
-            var copies = new DamagedCopies(plan);
+            var copies = new CorruptedCopies(plan);
             RunResult result = Simulator.Run(plan, new RunOptions { Watcher = copies });
             Assert.True(result.Verdict != RunVerdict.Violation, result.Reason);
             count += copies.Count;

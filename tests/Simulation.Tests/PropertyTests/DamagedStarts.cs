@@ -19,12 +19,12 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 /// <param name="node">The node that owns the directory.</param>
 /// <param name="disk">The copy.</param>
 /// <param name="owed">A copy of the record of what the directory must hold.</param>
-/// <param name="mendBytesMax">The log's option of the same name.</param>
+/// <param name="repairBytesMax">The log's option of the same name.</param>
 /// <param name="startWith">Reads the copy as a process does. If its argument is true, it uses the shortest segments that are allowed.</param>
-internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShadow owed, int mendBytesMax, Func<bool, NodeRecovery> startWith)
+internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, DurableShadow owed, int repairBytesMax, Func<bool, NodeRecovery> startWith)
 {
     private readonly List<string> _story = [];
-    private PastDamage _past;
+    private PastCorruption _past;
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
 
@@ -38,7 +38,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
             if (isThorough && random.Chance(0.4)) LoseSnapshot();
             do
             {
-                if (_past == PastDamage.None || random.Chance(0.3)) Damage(ref random);
+                if (_past == PastCorruption.None || random.Chance(0.3)) Corrupt(ref random);
                 if (random.Chance(0.3)) StartAndEnd(ref random);
                 if (Start(hasStrays: random.Chance(0.1)) is not { } found) return;
                 if (random.Chance(0.3)) StartAgain(found);
@@ -121,7 +121,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         disk.ProcessCrash();
     }
 
-    private DiskTruth Truth() => new(disk, mendBytesMax);
+    private DiskTruth Truth() => new(disk, repairBytesMax);
 
     /// <summary>The notes that a startup writes rarely find their segment full, unless an operator has made segments shorter.</summary>
     private void DrawSegments(double shortChance, ref DeterministicRandom random)
@@ -139,12 +139,12 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         if (disk.Shown().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal)) is not { } newest) return;
         _story.Add($"{newest} is lost");
         Lose(disk, newest);
-        _past |= PastDamage.Snapshot;
+        _past |= PastCorruption.Snapshot;
     }
 
     /// <summary>Corrupts regions, often adjacent ones, that a later record or the copy of the vote proves to have been synced. If the copy
     /// serves as the proof, it stays intact.</summary>
-    private void Damage(ref DeterministicRandom random)
+    private void Corrupt(ref DeterministicRandom random)
     {
         DiskTruth truth = Truth();
         long reach = truth.Copy is { } copy && random.Chance(0.5) ? copy.Reach : 0;
@@ -160,7 +160,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
                 : random.Chance(0.4) ? ofRole[^1] : ofRole[random.Next(ofRole.Length)];
             CorruptionKind harm = random.Chance(0.2) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
             _story.Add($"{harm} in {places[at].Role} at {places[at].Offset} of {places[at].File}");
-            AimedDamage.Apply(disk, places[at], harm, ref random);
+            TargetedCorruption.Apply(disk, places[at], harm, ref random);
         }
         while (random.Chance(0.5));
 
@@ -175,7 +175,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
 
     private void StartAndEnd(ref DeterministicRandom random)
     {
-        _past = new StartupChecker(node, Truth(), _past).Harm;
+        _past = new StartupChecker(node, Truth(), _past).Corruption;
         EndEarly(ref random);
     }
 
@@ -218,18 +218,18 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         IReadOnlyList<LogPosition> settled = owed.Settled;
         judge.OnStarted(found, settled, after);
         JudgeClaim(found, judge, settled);
-        if (_past == PastDamage.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
+        if (_past == PastCorruption.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
             throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
         if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
         owed.OnRecovered(node, found);
-        (_past, _claimed) = (PastDamage.None, found.Storage.Recovery);
+        (_past, _claimed) = (PastCorruption.None, found.Storage.Recovery);
         return found;
     }
 
     private void JudgeClaim(NodeRecovery found, StartupChecker judge, IReadOnlyList<LogPosition> settled)
     {
         LogRecovery report = found.Storage;
-        bool mayClaim = judge.MayClaimDamage(settled) || judge.Harm.HasFlag(PastDamage.Doubt);
+        bool mayClaim = judge.MayClaimCorruption(settled) || judge.Corruption.HasFlag(PastCorruption.Doubt);
         if (report.Recovery != RecoveryReason.None && !owed.SaysRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))

@@ -34,7 +34,7 @@ internal static class StrayFiles
         {
             if (!disk.Exists(name) || !disk.Peek(name).AsSpan().SequenceEqual(Content))
                 throw new ViolationException($"ROT {node} has changed or removed {name}, which is none of its files");
-            DamagedStarts.Lose(disk, name);
+            CorruptedStartups.Lose(disk, name);
         }
     }
 }

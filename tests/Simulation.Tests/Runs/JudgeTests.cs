@@ -117,9 +117,9 @@ public sealed class JudgeTests
     [Theory]
     [InlineData("", "does not find a flipped bit")]
     [InlineData("disk n2 damages entry 3", "has not covered all data")]
-    public void A_scrub_that_does_not_run_is_detected(string damage, string reason)
+    public void A_scrub_that_does_not_run_is_detected(string corruption, string reason)
     {
-        string lines = $"c0 works x60; until c0 done; {damage}";
+        string lines = $"c0 works x60; until c0 done; {corruption}";
         var scrubbing = new Stage(lines, "segment 4096, scrub yes");
         Assert.Empty(ScrubChecker.FindCorruption(scrubbing.World, scrubbing.Plan));
         Assert.Contains(reason, ScrubChecker.FindCorruption(new Stage(lines, "segment 4096").World, scrubbing.Plan), StringComparison.Ordinal);

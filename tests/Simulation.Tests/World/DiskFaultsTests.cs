@@ -41,7 +41,7 @@ public sealed class DiskFaultsTests
         long held = Recover(disk.Copy());
         var random = new DeterministicRandom(1);
         disk.PowerLoss(ref random, PowerLossPolicy.KeepEverything);
-        int damaged = 0;
+        int corrupted = 0;
         for (int sample = 0; sample < 4000; sample++)
         {
             if (faults.Locate(disk, sample * (long.MaxValue / 4000)) is not { } place || place.Offset >= disk.Peek(place.File).Length) continue;
@@ -53,11 +53,11 @@ public sealed class DiskFaultsTests
             copy.Poke(place.File, place.Offset, garbage);
             using var log = new WriteAheadLog(copy, Options);
             LogRecovery found = log.Open(_ => { });
-            if (found.Recovery == RecoveryReason.Damaged) damaged++;
+            if (found.Recovery == RecoveryReason.Damaged) corrupted++;
             else Assert.Equal(held, found.LastPosition.Index);
         }
 
-        Assert.True(damaged > 100, $"{damaged} of the samples met anything that matters");
+        Assert.True(corrupted > 100, $"{corrupted} of the samples met anything that matters");
     }
 
     private static void Fill(SimulatedDisk disk, DiskFaults faults, long from)

@@ -32,11 +32,11 @@ public sealed class WireTests
     [Fact]
     public void A_frame_parses_unless_it_was_corrupted()
     {
-        byte[] damaged = [.. _right[..^1], (byte)(_right[^1] ^ 1)];
+        byte[] corrupted = [.. _right[..^1], (byte)(_right[^1] ^ 1)];
         Leader.OnFrame(1, OfN2(_right));
-        Leader.OnDamagedFrame(1, OfN2(damaged));
-        Red("WIRE", "received a frame that does not parse", () => Leader.OnFrame(1, OfN2(damaged)));
-        Red("WIRE", "accepted a corrupted frame of n2 as valid", () => Leader.OnDamagedFrame(1, OfN2(_right)));
+        Leader.OnCorruptedFrame(1, OfN2(corrupted));
+        Red("WIRE", "received a frame that does not parse", () => Leader.OnFrame(1, OfN2(corrupted)));
+        Red("WIRE", "accepted a corrupted frame of n2 as valid", () => Leader.OnCorruptedFrame(1, OfN2(_right)));
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class RecoveryTests : IDisposable
     [InlineData("deleted")]
     [InlineData("changed")]
     [Trait("Size", "Long")]
-    public async Task Rows_survive_a_corrupted_database(string damage)
+    public async Task Rows_survive_a_corrupted_database(string corruption)
     {
         await _shop.OpenAsync();
         int node = await _shop.FollowerAsync();
@@ -56,7 +56,7 @@ public sealed class RecoveryTests : IDisposable
         await _shop[node].KillAsync();
         foreach (string database in Directory.GetFiles(_shop.DataOf(node), "database.db", SearchOption.AllDirectories))
         {
-            if (damage == "deleted")
+            if (corruption == "deleted")
             {
                 File.Delete(database);
                 continue;
@@ -64,7 +64,7 @@ public sealed class RecoveryTests : IDisposable
 
             using (SqliteConnection connection = Connections.Open(database, SqliteOpenMode.ReadWrite))
                 connection.Run("UPDATE orders SET note = 'changed' WHERE id = 1; PRAGMA wal_checkpoint(TRUNCATE)");
-            if (damage == "zeroed") await File.WriteAllBytesAsync(database, new byte[new FileInfo(database).Length]);
+            if (corruption == "zeroed") await File.WriteAllBytesAsync(database, new byte[new FileInfo(database).Length]);
         }
 
         // SQLite does not detect a changed value, so only the replica comparison finds it.

@@ -126,8 +126,8 @@ public sealed class DirectoryIdentityTests
 
         disk.FlipBit(DirectoryIdentity.FileName, 9, 3);
         disk.FlipBit(DirectoryIdentity.FileName, IdentityRecordBytes + 17, 3);
-        var damaged = Assert.Throws<StorageDamagedException>(() => Begin(disk, 8));
-        Assert.Contains("cannot be read", damaged.Message, StringComparison.Ordinal);
+        var corrupted = Assert.Throws<StorageDamagedException>(() => Begin(disk, 8));
+        Assert.Contains("cannot be read", corrupted.Message, StringComparison.Ordinal);
 
         // Without a log, the corrupted identity identifies no data, so it can be replaced.
         Assert.Equal(8UL, Begin(disk, 8, hasLog: false).Directory.Value);

@@ -16,7 +16,7 @@ namespace DEngine.Storage.Tests.Wal;
 /// <summary>
 /// Corruption of data that was durable is never mistaken for a torn tail or for an entry (DESIGN §5 rules 1 and 2, BUGS D8 and D14).
 /// </summary>
-public sealed class DamageTests(ITestOutputHelper output)
+public sealed class CorruptionTests(ITestOutputHelper output)
 {
     private static readonly WriteAheadLogOptions OneSegment = new() { SegmentBytes = 1 << 20, ZeroAheadBytes = 4096 };
 
@@ -191,7 +191,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     [Fact]
     public void A_misdirected_write_is_never_accepted()
     {
-        int damaged = 0, dropped = 0;
+        int corrupted = 0, dropped = 0;
         for (int record = 3; record < 40; record++)
         {
             foreach (int lands in (ReadOnlySpan<int>)[1, record - 1, record + 1, record + 3])
@@ -209,12 +209,12 @@ public sealed class DamageTests(ITestOutputHelper output)
                 }
                 LogState found = LogHarness.Recover(disk, out LogRecovery recovery);
                 foreach (Entry entry in found.Entries) Assert.True(StorageUnderTest.Same(StorageUnderTest.MakeEntry(1, entry.Index), entry));
-                if (recovery.Recovery == RecoveryReason.Damaged) damaged++;
+                if (recovery.Recovery == RecoveryReason.Damaged) corrupted++;
                 else dropped++;
             }
         }
-        output.WriteLine($"{damaged} reported, {dropped} healed by the writes that followed");
-        Assert.True(damaged > 100 && dropped == 0);
+        output.WriteLine($"{corrupted} reported, {dropped} healed by the writes that followed");
+        Assert.True(corrupted > 100 && dropped == 0);
 
         static long At(int record) => SegmentHeader.Bytes + ((record - 1) * RecordHeader.TotalBytes(20));
     }

@@ -29,7 +29,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         int filled = 0, doubtful = 0;
         for (int i = 0; i < 250; i++)
         {
-            SimulatedDisk disk = Damaged(ref random);
+            SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             if (recovery.Behind is not { } behind)
             {
@@ -70,7 +70,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         int filled = 0;
         for (int i = 0; i < 1000; i++)
         {
-            SimulatedDisk disk = Damaged(ref random);
+            SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             long kept = random.Between(1, Entries + 4);
             if (recovery.Behind is { } behind)
@@ -101,16 +101,16 @@ public sealed class LogFillTests(ITestOutputHelper output)
     [InlineData(false)]
     [InlineData(true)]
     [Trait("Size", "Long")]
-    public void A_log_that_was_repaired_twice_loses_nothing_in_a_drop_at_any_index(bool isMendedByLeader)
+    public void A_log_that_was_repaired_twice_loses_nothing_in_a_drop_at_any_index(bool isRepairedByLeader)
     {
         var random = new DeterministicRandom(25);
         int healedTwice = 0;
         for (int i = 0; i < 1000; i++)
         {
-            SimulatedDisk disk = Damaged(ref random);
-            if (!TryHeal(disk, isMendedByLeader: false)) continue;
-            Damage(disk, ref random);
-            if (!TryHeal(disk, isMendedByLeader)) continue;
+            SimulatedDisk disk = Corrupted(ref random);
+            if (!TryHeal(disk, isRepairedByLeader: false)) continue;
+            Corrupt(disk, ref random);
+            if (!TryHeal(disk, isRepairedByLeader)) continue;
             healedTwice++;
             long kept = random.Between(1, Entries + 4);
             using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny))
@@ -177,7 +177,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         var random = new DeterministicRandom(22);
         for (int i = 0; i < 60; i++)
         {
-            SimulatedDisk disk = Damaged(ref random);
+            SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             if (recovery.Behind is null) continue;
             log.Write(LogHarness.Batch(StorageUnderTest.MakeEntry(8, sound.Count + 1)));
@@ -203,9 +203,9 @@ public sealed class LogFillTests(ITestOutputHelper output)
             LogHarness.Append(log, term: 5, firstIndex: Entries + 1, count: 3);
         }
 
-        Damage(disk, ref random);
-        LogRecovery recovery = Open(disk, out WriteAheadLog damaged, out _);
-        damaged.Dispose();
+        Corrupt(disk, ref random);
+        LogRecovery recovery = Open(disk, out WriteAheadLog corrupted, out _);
+        corrupted.Dispose();
         Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
         Assert.Null(recovery.Behind);
     }
@@ -243,10 +243,10 @@ public sealed class LogFillTests(ITestOutputHelper output)
         log.Sync();
     }
 
-    private static SimulatedDisk Damaged(ref DeterministicRandom random)
+    private static SimulatedDisk Corrupted(ref DeterministicRandom random)
     {
         SimulatedDisk disk = Whole();
-        Damage(disk, ref random);
+        Corrupt(disk, ref random);
         return disk;
     }
 
@@ -258,14 +258,14 @@ public sealed class LogFillTests(ITestOutputHelper output)
     }
 
     /// <returns>False if there is no gap that can be repaired.</returns>
-    private static bool TryHeal(SimulatedDisk disk, bool isMendedByLeader)
+    private static bool TryHeal(SimulatedDisk disk, bool isRepairedByLeader)
     {
         LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
         using (log)
         {
             if (recovery.Behind is not { } behind) return false;
             PersistBatch whole = Filling(sound, behind);
-            if (isMendedByLeader)
+            if (isRepairedByLeader)
             {
                 whole = new PersistBatch { Ticket = 2, Recovery = RecoveryReason.None };
                 for (long index = sound.Count + 1; index <= Entries; index++) whole.Add(Original(index));
@@ -279,15 +279,15 @@ public sealed class LogFillTests(ITestOutputHelper output)
 
     private sealed class FillScenario(ulong seed) : CrashScenario
     {
-        private bool _isDamaged;
+        private bool _isCorrupted;
         private bool _isCopyTorn;
 
         public override void Play(IDisk disk)
         {
             Fill(disk);
-            _isDamaged = true;
+            _isCorrupted = true;
             var random = new DeterministicRandom(seed);
-            Damage((SimulatedDisk)disk, ref random);
+            Corrupt((SimulatedDisk)disk, ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             using (log)
             {
@@ -301,10 +301,10 @@ public sealed class LogFillTests(ITestOutputHelper output)
         public override string Recover(SimulatedDisk disk)
         {
             // After a torn sector, which real disks do not produce, nothing shows that the log was complete before, so a leader has to repair it.
-            _isCopyTorn |= _isDamaged && new HardStateFile(disk).Read() is null;
+            _isCopyTorn |= _isCorrupted && new HardStateFile(disk).Read() is null;
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             log.Dispose();
-            if (!_isDamaged) return "";
+            if (!_isCorrupted) return "";
             Assert.Equal(new NodeId(2), recovery.HardState.VotedFor);
             for (int at = 0; at < Math.Min(Entries, sound.Count); at++) Assert.True(StorageUnderTest.Same(Original(at + 1), sound[at]));
             if (recovery.Recovery == RecoveryReason.None)

@@ -69,8 +69,8 @@ public sealed class LogInspectionTests
         LogInspection.Read(disk, (in LoggedRecord record) => offset = record.IsEntry && record.Position.Index == 4 ? record.Offset : offset);
         SimulatedDisk flipped = disk.Copy();
         flipped.FlipBit(SegmentName.Of(1), offset + RecordHeader.Bytes, 3);
-        LogInspection mended = LogInspection.Read(flipped);
-        Assert.Equal((1, "", 10), (mended.Repairable, mended.Damage, mended.LastIndex));
+        LogInspection repaired = LogInspection.Read(flipped);
+        Assert.Equal((1, "", 10), (repaired.Repairable, repaired.Damage, repaired.LastIndex));
 
         disk.Poke(SegmentName.Of(1), offset + RecordHeader.Bytes, [1, 2, 3]);
         LogInspection found = LogInspection.Read(disk);

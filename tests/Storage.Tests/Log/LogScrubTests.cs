@@ -66,7 +66,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
             var disk = new SimulatedDisk();
             using WriteAheadLog log = Filled(disk);
             (string file, long offset) = AnyDurable(disk, ref random);
-            Damage(disk, file, offset, (int)random.Between(9, 300));
+            Corrupt(disk, file, offset, (int)random.Between(9, 300));
             (List<ScrubStep> news, _) = Pass(log);
             Assert.NotEmpty(news);
             if (news.TrueForAll(step => step.Damage.Length == 0)) repaired++;
@@ -103,7 +103,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
             cut.TruncateFrom = 20;
             log.Write(cut);
             log.Sync();
-            Damage(disk, SegmentName.Of(2), 700, 60);
+            Corrupt(disk, SegmentName.Of(2), 700, 60);
             long through = Pass(log).News.Max(step => step.DropThrough);
 
             // Later entries in an intact segment have replaced everything after this index.
@@ -135,7 +135,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
                         log.Sync();
                     }
 
-                    Damage(disk, HardStateFile.Name, (place * HardStateFile.SlotBytes) + at, 10);
+                    Corrupt(disk, HardStateFile.Name, (place * HardStateFile.SlotBytes) + at, 10);
                     Assert.Contains(HardStateFile.Name, Assert.Single(Pass(log).News).Repaired, StringComparison.Ordinal);
                     Assert.Empty(Pass(log).News);
                 }
@@ -265,7 +265,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk)) LogHarness.Append(log, term: 1, firstIndex: 1, count: 4);
-        Damage(disk, SegmentName.Of(1), SegmentHeader.Bytes + 8, 60);
+        Corrupt(disk, SegmentName.Of(1), SegmentHeader.Bytes + 8, 60);
         using (WriteAheadLog log = LogHarness.Open(disk))
         {
             log.Write(new PersistBatch { Ticket = 1, TruncateFrom = 1 });
@@ -286,7 +286,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         Assert.Equal([new LogPosition(2, 31)], found.Entries.Select(entry => entry.Position));
     }
 
-    private static void Damage(SimulatedDisk disk, string file, long offset, int bytes)
+    private static void Corrupt(SimulatedDisk disk, string file, long offset, int bytes)
     {
         long length = disk.Peek(file).Length;
         var random = new DeterministicRandom((ulong)offset);
@@ -312,14 +312,14 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     {
         private static readonly HardState Voted = new(2, new NodeId(1));
 
-        private bool _isDamaged;
+        private bool _isCorrupted;
         private bool _isDropping;
 
         public override void Play(IDisk disk)
         {
             using WriteAheadLog log = Filled(disk);
-            _isDamaged = true;
-            Damage((SimulatedDisk)disk, file, offset, bytes);
+            _isCorrupted = true;
+            Corrupt((SimulatedDisk)disk, file, offset, bytes);
             long through = 0;
             for (int steps = 0; steps < 100; steps++) through = Math.Max(through, log.Scrub(Piece).DropThrough);
             _isDropping = through > 0;
@@ -330,7 +330,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         public override string Recover(SimulatedDisk disk)
         {
             LogState found = LogHarness.Recover(disk, out LogRecovery recovery);
-            if (!_isDamaged) return "";
+            if (!_isCorrupted) return "";
             Assert.Equal(Voted, found.HardState);
             if (recovery.Recovery == RecoveryReason.None)
             {

@@ -28,7 +28,7 @@ public sealed class LongRecordTests
         for (int seed = 1; seed <= 10; seed++)
         {
             using var directory = new TemporaryDirectory();
-            Damage(directory, payloadBytes, seed);
+            Corrupt(directory, payloadBytes, seed);
             using var disk = new RealDisk(directory.Path);
             using var log = new WriteAheadLog(disk);
             var entries = new List<Entry>();
@@ -74,19 +74,19 @@ public sealed class LongRecordTests
     public void A_long_record_that_is_corrupted_twice_is_lost_unless_its_checksum_is_correct_again(int bitsApart, RecoveryReason recovery)
     {
         using var disk = new SimulatedDisk();
-        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
         {
             LogHarness.Append(log, term: 1, firstIndex: 1, count: 1, payloadBytes: 6000);
             LogHarness.Append(log, term: 1, firstIndex: 2, count: 1);
         }
 
-        (string file, long offset, long length) = Harm.Find(disk, 1);
+        (string file, long offset, long length) = LogCorruptor.Find(disk, 1);
         byte[] covered = disk.Peek(file)[((int)offset + sizeof(uint))..(int)(offset + length)];
         var random = new DeterministicRandom(5);
         ImitatedFlip.Apply(covered, 100, 512, 8 * 5000, ref random);
         ImitatedFlip.Apply(covered, 1000, 512, (8 * 5000) + bitsApart, ref random);
         disk.Poke(file, offset + sizeof(uint), covered);
-        LogRecovery found = Harm.Reopen(disk, out _);
+        LogRecovery found = LogCorruptor.Reopen(disk, out _);
         Assert.Equal((recovery, 0), (found.Recovery, found.Repairs));
     }
 
@@ -97,13 +97,13 @@ public sealed class LongRecordTests
         var random = new DeterministicRandom(5);
         byte[] sound = new byte[3000];
         for (int i = 0; i < sound.Length; i++) sound[i] = (byte)random.Next(256);
-        byte[] damaged = [.. sound];
-        ImitatedFlip.Apply(damaged, 1000, 512, 77, ref random);
-        Assert.Equal(77, FlippedBit.Find(sound.Length, Crc32C.Compute(sound) ^ Crc32C.Compute(damaged)));
-        Assert.InRange(sound.Zip(damaged).Count(pair => pair.First != pair.Second), 400, 512);
+        byte[] corrupted = [.. sound];
+        ImitatedFlip.Apply(corrupted, 1000, 512, 77, ref random);
+        Assert.Equal(77, FlippedBit.Find(sound.Length, Crc32C.Compute(sound) ^ Crc32C.Compute(corrupted)));
+        Assert.InRange(sound.Zip(corrupted).Count(pair => pair.First != pair.Second), 400, 512);
     }
 
-    private static void Damage(TemporaryDirectory directory, int payloadBytes, int seed)
+    private static void Corrupt(TemporaryDirectory directory, int payloadBytes, int seed)
     {
         using (var disk = new RealDisk(directory.Path))
         {
@@ -122,11 +122,11 @@ public sealed class LongRecordTests
     /// <summary>Replaces a sector of a record with garbage that looks like one flipped bit in its payload.</summary>
     private static byte[] Imitate(byte[] segment, long offset, long total, int seed)
     {
-        byte[] damaged = [.. segment];
+        byte[] corrupted = [.. segment];
         var random = new DeterministicRandom((ulong)seed);
         const int Checksum = sizeof(uint);
         int from = (int)random.Between(RecordHeader.Bytes, total - 600);
-        ImitatedFlip.Apply(damaged.AsSpan((int)offset + Checksum, (int)total - Checksum), from, 512, 8 * (total - 20), ref random);
-        return damaged;
+        ImitatedFlip.Apply(corrupted.AsSpan((int)offset + Checksum, (int)total - Checksum), from, 512, 8 * (total - 20), ref random);
+        return corrupted;
     }
 }

@@ -137,7 +137,7 @@ public sealed class LostPartsTests
                 log.Sync();
             }
 
-            Damage(Segments(directory)[0], seed);
+            Corrupt(Segments(directory)[0], seed);
             LogRecovery found = Open(directory, out long last);
             Assert.Equal((1, RecoveryReason.Damaged), (last, found.Recovery));
             Assert.Equal(new HardState(5, new NodeId(3)), found.HardState);
@@ -236,7 +236,7 @@ public sealed class LostPartsTests
     private static string[] Segments(TemporaryDirectory directory) => [.. Directory.GetFiles(directory.Path, "wal-*.log").Order()];
 
     /// <summary>Overwrites the last record of a segment, which is a hard state record, with garbage.</summary>
-    private static void Damage(string segment, int seed)
+    private static void Corrupt(string segment, int seed)
     {
         byte[] all = File.ReadAllBytes(segment);
 

@@ -15,7 +15,7 @@ using static DEngine.Storage.Tests.GappedLog;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>A corrupted log that peers or a leader have repaired still opens after part of it is dropped for a snapshot, despite any crash.</summary>
-public sealed class MendedLogTests
+public sealed class RepairedLogTests
 {
     private const int Entries = 120;
 
@@ -28,26 +28,26 @@ public sealed class MendedLogTests
     public void A_log_that_a_leader_has_repaired_opens_after_a_drop_at_any_index(bool opensAgain, int terms)
     {
         var random = new DeterministicRandom(77);
-        int mended = 0, logs = TestSize.Of(100, 400);
+        int repaired = 0, logs = TestSize.Of(100, 400);
         for (int i = 0; i < logs; i++)
         {
             var disk = new SimulatedDisk();
             int written = (int)random.Between(250, 350);
             using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny)) LogHarness.Append(log, 1, 1, written);
-            Damage(disk, ref random);
-            var damaged = new WriteAheadLog(disk, LogHarness.Tiny);
+            Corrupt(disk, ref random);
+            var corrupted = new WriteAheadLog(disk, LogHarness.Tiny);
             List<Entry> sound = [];
-            LogRecovery recovery = damaged.Open(sound.Add);
+            LogRecovery recovery = corrupted.Open(sound.Add);
             long end = written + random.Between(1, 100);
             long kept = random.Between(1, end);
             if (recovery.Recovery == RecoveryReason.Damaged)
             {
-                Mend(damaged, terms, sound.Count + 1, end);
-                if (!opensAgain) damaged.DropBefore(kept);
-                mended++;
+                Repair(corrupted, terms, sound.Count + 1, end);
+                if (!opensAgain) corrupted.DropBefore(kept);
+                repaired++;
             }
 
-            damaged.Dispose();
+            corrupted.Dispose();
             if (recovery.Recovery != RecoveryReason.Damaged) continue;
             if (opensAgain)
             {
@@ -60,7 +60,7 @@ public sealed class MendedLogTests
             Assert.Equal(end + 1 - kept, found.Entries.Count);
         }
 
-        Assert.True(mended > logs * 3 / 4);
+        Assert.True(repaired > logs * 3 / 4);
     }
 
     /// <summary>The segments of a repaired gap are removed one at a time.</summary>
@@ -99,11 +99,11 @@ public sealed class MendedLogTests
             if (replay.Segments.Count == 1) continue;
             disk.Poke(SegmentName.Of(replay.Segments[0].Sequence), replay.Segments[0].End - 20, new byte[20]);
             List<Entry> sound = [];
-            using (var damaged = new WriteAheadLog(disk, LogHarness.Tiny))
+            using (var corrupted = new WriteAheadLog(disk, LogHarness.Tiny))
             {
-                Assert.Equal((RecoveryReason.Damaged, null), (damaged.Open(sound.Add) is var found ? found.Recovery : default, found.Behind));
-                damaged.DropBefore(sound.Count + 1);
-                if (end > sound.Count) Mend(damaged, terms, sound.Count + 1, end);
+                Assert.Equal((RecoveryReason.Damaged, null), (corrupted.Open(sound.Add) is var found ? found.Recovery : default, found.Behind));
+                corrupted.DropBefore(sound.Count + 1);
+                if (end > sound.Count) Repair(corrupted, terms, sound.Count + 1, end);
             }
 
             LogState left = LogHarness.Recover(disk, out LogRecovery healed);
@@ -112,7 +112,7 @@ public sealed class MendedLogTests
         }
     }
 
-    private static void Mend(WriteAheadLog log, int terms, long from, long through)
+    private static void Repair(WriteAheadLog log, int terms, long from, long through)
     {
         ChangeTerms(log, terms);
         for (long index = from; index <= through; index++)
@@ -155,20 +155,20 @@ public sealed class MendedLogTests
             }
 
             var random = new DeterministicRandom(seed);
-            Damage((SimulatedDisk)disk, ref random);
+            Corrupt((SimulatedDisk)disk, ref random);
             List<Entry> sound = [];
-            using var damaged = new WriteAheadLog(disk, LogHarness.Tiny);
-            LogRecovery recovery = damaged.Open(sound.Add);
+            using var corrupted = new WriteAheadLog(disk, LogHarness.Tiny);
+            LogRecovery recovery = corrupted.Open(sound.Add);
             Assert.NotNull(recovery.Behind);
             int size = (int)random.Between(1, 40);
-            ChangeTerms(damaged, (int)random.Next(60));
-            foreach (PersistBatch part in InParts(Filling(sound, recovery.Behind), size)) damaged.Write(part);
-            damaged.Sync();
+            ChangeTerms(corrupted, (int)random.Next(60));
+            foreach (PersistBatch part in InParts(Filling(sound, recovery.Behind), size)) corrupted.Write(part);
+            corrupted.Sync();
             _isHealed = true;
-            LogHarness.Append(damaged, term: 99, firstIndex: Entries + 1, count: More);
+            LogHarness.Append(corrupted, term: 99, firstIndex: Entries + 1, count: More);
             _kept = random.Between(Entries, Entries + More);
-            damaged.DropBefore(_kept);
-            LogHarness.Append(damaged, term: 99, firstIndex: Entries + More + 1, count: 2);
+            corrupted.DropBefore(_kept);
+            LogHarness.Append(corrupted, term: 99, firstIndex: Entries + More + 1, count: 2);
         }
 
         public override string Recover(SimulatedDisk disk)

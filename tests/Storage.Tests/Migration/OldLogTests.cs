@@ -79,11 +79,11 @@ public sealed class OldLogTests
     [Fact]
     public void A_torn_tail_is_dropped_and_corruption_of_synced_data_is_rejected()
     {
-        Assert.Equal("1:1 1:2", Positions(Migrate(Damaged(old => old)).Entries));
-        AssertRejected(Damaged(old => old.Sync()), "is corrupted at offset 592");
-        AssertRejected(Damaged(old => old.NextSegment()), "cannot be read beyond offset 592");
+        Assert.Equal("1:1 1:2", Positions(Migrate(Corrupted(old => old)).Entries));
+        AssertRejected(Corrupted(old => old.Sync()), "is corrupted at offset 592");
+        AssertRejected(Corrupted(old => old.NextSegment()), "cannot be read beyond offset 592");
 
-        static OldLogWriter Damaged(Func<OldLogWriter, OldLogWriter> afterThird)
+        static OldLogWriter Corrupted(Func<OldLogWriter, OldLogWriter> afterThird)
         {
             OldLogWriter old = new OldLogWriter().Entries(1, 1, 2).Sync();
             (string segment, long third) = (old.Segment, old.End);

@@ -117,7 +117,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(500, new byte[64]);
         using SnapshotCapture backup = CaptureOf(_paged, new CapturePurpose.Backup());
         Assert.Throws<StorageDamagedException>(() => Encode(backup));
-        Row damaged = _paged.FirstLost!.Value.Record;
+        Row corrupted = _paged.FirstLost!.Value.Record;
         for (int i = 0; i < 10; i++) Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), "anew"))));
         Apply(new StoreCommand.Transact(Txn.Do(Txn.Put("last", ""))));
         CompactAndSave();
@@ -125,7 +125,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         Assert.Null(_paged.Corruption);
 
         // The backup still holds the older state.
-        Assert.Throws<StorageDamagedException>(() => _paged.Volume.LoadOnce(damaged));
+        Assert.Throws<StorageDamagedException>(() => _paged.Volume.LoadOnce(corrupted));
         if (_paged.WantsSave(snapshotBytes: 0)) Save();
 
         Assert.Null(_paged.Corruption);

@@ -216,7 +216,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Assert.True(node.Store.TryGet([2], out _));
         Wear(StoredBytes, StoredBytes);
 
-        AssertScrubMendsFirstPage(node);
+        AssertScrubRepairsFirstPage(node);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         using var node = new Storages(_disk);
         Wear(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
 
-        AssertScrubMendsFirstPage(node);
+        AssertScrubRepairsFirstPage(node);
     }
 
     [Fact]
@@ -287,7 +287,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     /// <summary>Checks that the first page is rewritten without a peer, and that the next startup reads all values.</summary>
-    private void AssertScrubMendsFirstPage(Storages node)
+    private void AssertScrubRepairsFirstPage(Storages node)
     {
         Read(node, "scrub");
 

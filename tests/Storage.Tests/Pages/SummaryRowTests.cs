@@ -46,12 +46,12 @@ public sealed class SummaryRowTests
         int rejections = 0;
         for (int attempt = 0; attempt < 100; attempt++)
         {
-            byte[] damaged = [.. Summary];
-            int start = (int)random.Next(damaged.Length);
-            damaged.AsSpan(start, (int)Math.Min(random.Between(1, 12), damaged.Length - start)).Fill(random.Chance(0.5) ? byte.MaxValue : (byte)random.Next(256));
+            byte[] corrupted = [.. Summary];
+            int start = (int)random.Next(corrupted.Length);
+            corrupted.AsSpan(start, (int)Math.Min(random.Between(1, 12), corrupted.Length - start)).Fill(random.Chance(0.5) ? byte.MaxValue : (byte)random.Next(256));
             try
             {
-                Assert.Equal(damaged, Read(damaged).SelectMany(row => row.Encoded.ToArray()));
+                Assert.Equal(corrupted, Read(corrupted).SelectMany(row => row.Encoded.ToArray()));
             }
             catch (InvalidDataException)
             {

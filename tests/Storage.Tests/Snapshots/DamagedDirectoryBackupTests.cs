@@ -12,7 +12,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Snapshots;
 
 /// <summary>A backup of a directory on which no node can start saves all readable data, and reports what may be missing.</summary>
-public sealed class DamagedDirectoryBackupTests
+public sealed class CorruptedDirectoryBackupTests
 {
     [Fact]
     public void Without_any_segment_the_snapshot_is_saved()
@@ -27,8 +27,8 @@ public sealed class DamagedDirectoryBackupTests
     public void With_an_uncertain_vote_the_log_is_saved_up_to_the_corruption()
     {
         using SimulatedDisk disk = SnapshotAtTenOfThirty();
-        Harm.Garble(disk, 25);
-        Harm.LosePlaceOfCopy(disk, 0);
+        LogCorruptor.Garble(disk, 25);
+        LogCorruptor.LosePlaceOfCopy(disk, 0);
         Assert.StartsWith($"{SegmentName.Of(1)} is corrupted", BackUp(disk, out long last), StringComparison.Ordinal);
         Assert.Equal(24, last);
     }
@@ -36,7 +36,7 @@ public sealed class DamagedDirectoryBackupTests
     private static SimulatedDisk SnapshotAtTenOfThirty()
     {
         var disk = new SimulatedDisk();
-        using WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment);
+        using WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment);
         log.Write(new PersistBatch { Ticket = 1, HardState = new HardState(1, new NodeId(1)) });
         for (long index = 1; index <= 30; index++) log.Write(LogHarness.Batch(SnapshotHarness.Put(1, index)));
         log.Finish();
@@ -48,7 +48,7 @@ public sealed class DamagedDirectoryBackupTests
     private static string BackUp(SimulatedDisk disk, out long last)
     {
         var verifier = new SnapshotVerifier();
-        string doubt = new DirectoryBackup(disk, bootId: 1) { Log = Harm.OneSegment }.Write(new KeyValueStore(), bytes => verifier.Add(bytes.Span));
+        string doubt = new DirectoryBackup(disk, bootId: 1) { Log = LogCorruptor.OneSegment }.Write(new KeyValueStore(), bytes => verifier.Add(bytes.Span));
         verifier.Complete();
         Assert.True(verifier.IsWhole);
         last = verifier.Last.Index;

@@ -70,6 +70,6 @@ public sealed class LeftoverTests
         using var files = new SnapshotFiles(disk);
         for (int index = 1; index <= 4; index++) files.SetAside(new SnapshotHarness().ApplyThrough(index).Save(files));
         files.Retain(2);
-        Assert.Equal([SnapshotName.Damaged(new LogPosition(1, 3)), SnapshotName.Damaged(new LogPosition(1, 4))], disk.List());
+        Assert.Equal([SnapshotName.Corrupted(new LogPosition(1, 3)), SnapshotName.Corrupted(new LogPosition(1, 4))], disk.List());
     }
 }

@@ -43,7 +43,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
         for (int start = 0; start < 2; start++)
         {
-            (NodeRecovery found, SnapshotHarness state) = SnapshotHarness.Recover(_disk, Harm.OneSegment);
+            (NodeRecovery found, SnapshotHarness state) = SnapshotHarness.Recover(_disk, LogCorruptor.OneSegment);
             Assert.Equal((RecoveryReason.None, "", laterTerm), (found.Storage.Recovery, found.Storage.Damage, found.HardState));
             Assert.Equal(new SnapshotHarness().ApplyThrough(last).Digest, state.Digest);
         }
@@ -57,7 +57,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     public void A_log_that_has_also_lost_its_end_stays_in_recovery(long last, long first, long lostFrom, bool startsBetween)
     {
         Fill(last, first);
-        long end = Harm.Find(_disk, lostFrom).Offset;
+        long end = LogCorruptor.Find(_disk, lostFrom).Offset;
         using (IDiskFile segment = _disk.Open(SegmentName.Of(1))) segment.SetLength(end);
         if (startsBetween) Start();
         Spoil();
@@ -119,7 +119,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
         NodeRecovery found = Start();
         Assert.Equal((true, new LogPosition(2, 1)), (found.Snapshot.IsNone, found.Log.Last));
-        Assert.True(_disk.Exists(SnapshotName.Damaged(Snapshot)));
+        Assert.True(_disk.Exists(SnapshotName.Corrupted(Snapshot)));
     }
 
     [Fact]
@@ -132,12 +132,12 @@ public sealed class ReturnedSnapshotTests : IDisposable
         {
             using SimulatedDisk disk = _disk.Copy();
             disk.Faults = new FaultAt(disk.OperationCount + operation, new DiskFault(DiskFaultKind.CrashDuring, KeptBytes: 300));
-            if (Record.Exception(() => SnapshotHarness.Recover(disk, Harm.OneSegment)) is not { } crash) break;
+            if (Record.Exception(() => SnapshotHarness.Recover(disk, LogCorruptor.OneSegment)) is not { } crash) break;
             Assert.IsType<SimulatedCrashException>(crash);
             disk.Faults = null;
             disk.PowerLoss(ref random, PowerLossPolicy.KeepEverything);
 
-            NodeRecovery found = SnapshotHarness.Recover(disk, Harm.OneSegment).Recovery;
+            NodeRecovery found = SnapshotHarness.Recover(disk, LogCorruptor.OneSegment).Recovery;
             Assert.Equal((Snapshot, 30), (found.Snapshot.Last, found.Log.LastIndex));
         }
     }
@@ -151,7 +151,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
     private void Fill(long last, long first)
     {
-        using WriteAheadLog log = LogHarness.Open(_disk, Harm.OneSegment);
+        using WriteAheadLog log = LogHarness.Open(_disk, LogCorruptor.OneSegment);
         log.Write(new PersistBatch { HardState = new HardState(1, new NodeId(1)) });
         for (long index = 1; index <= 20; index++) log.Write(LogHarness.Batch(SnapshotHarness.Put(1, index)));
         using var files = new SnapshotFiles(_disk);
@@ -164,7 +164,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
     private void Spoil() => _disk.Poke(SnapshotName.Of(Snapshot), 100, "garbage"u8);
 
-    private void Repair() => _disk.Poke(SnapshotName.Damaged(Snapshot), 0, _sound);
+    private void Repair() => _disk.Poke(SnapshotName.Corrupted(Snapshot), 0, _sound);
 
     private void Create(string name)
     {
@@ -174,10 +174,10 @@ public sealed class ReturnedSnapshotTests : IDisposable
 
     private void Write(PersistBatch batch)
     {
-        using WriteAheadLog log = LogHarness.Open(_disk, Harm.OneSegment);
+        using WriteAheadLog log = LogHarness.Open(_disk, LogCorruptor.OneSegment);
         log.Write(batch);
         log.Finish();
     }
 
-    private NodeRecovery Start() => SnapshotHarness.Recover(_disk, Harm.OneSegment).Recovery;
+    private NodeRecovery Start() => SnapshotHarness.Recover(_disk, LogCorruptor.OneSegment).Recovery;
 }

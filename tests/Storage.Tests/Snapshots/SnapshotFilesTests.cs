@@ -106,8 +106,8 @@ public sealed class SnapshotFilesTests
             for (int i = 0; i < three.Length; i++) three[i] ^= 0x5A;
             copy.Poke(name, offset, three);
             using SnapshotFiles files = Open(copy, out SnapshotId found);
-            var damage = Assert.Throws<StorageDamagedException>(() => files.Load(found, new SnapshotHarness().BeginRestore()));
-            Assert.Contains(name, damage.Message, StringComparison.Ordinal);
+            var corruption = Assert.Throws<StorageDamagedException>(() => files.Load(found, new SnapshotHarness().BeginRestore()));
+            Assert.Contains(name, corruption.Message, StringComparison.Ordinal);
             files.SetAside(found);
             Assert.Equal(older, files.OlderThan(found));
             Assert.Equal(older, new SnapshotFiles(copy).Open());

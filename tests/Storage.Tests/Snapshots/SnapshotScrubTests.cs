@@ -49,7 +49,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
             if (i % 2 == 0) state.ApplyThrough(130);
             SnapshotId replaced = state.Save(files);
             Assert.Empty(Pass(files).News);
-            Assert.Equal(i % 2 == 0, disk.Exists(SnapshotName.Damaged(newer.Last)));
+            Assert.Equal(i % 2 == 0, disk.Exists(SnapshotName.Corrupted(newer.Last)));
             byte[] sent = new byte[replaced.Bytes];
             Assert.Equal(sent.Length, files.Read(replaced, 0, sent));
         }
@@ -63,7 +63,7 @@ public sealed class SnapshotScrubTests(ITestOutputHelper output)
         disk.FlipBit(SnapshotName.Of(older.Last), 50, 2);
         ScrubStep found = Assert.Single(Pass(files).News);
         Assert.True(found.DamagedSnapshot.IsNone);
-        Assert.True(disk.Exists(SnapshotName.Damaged(older.Last)) && !disk.Exists(SnapshotName.Of(older.Last)));
+        Assert.True(disk.Exists(SnapshotName.Corrupted(older.Last)) && !disk.Exists(SnapshotName.Of(older.Last)));
     }
 
     /// <summary>This holds for any position and piece size. Otherwise the receiver would reject the snapshot at the end, on every attempt.</summary>

@@ -31,12 +31,12 @@ public sealed class SnapshotVerifierTests
         byte[] bytes = Encode(out _);
         for (int i = 0; i < bytes.Length; i++)
         {
-            byte[] damaged = [.. bytes];
-            damaged[i] ^= 0x10;
+            byte[] corrupted = [.. bytes];
+            corrupted[i] ^= 0x10;
             SnapshotVerifier verifier;
             try
             {
-                verifier = Check(damaged, 50);
+                verifier = Check(corrupted, 50);
             }
             catch (InvalidDataException)
             {

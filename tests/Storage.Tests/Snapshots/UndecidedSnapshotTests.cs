@@ -58,7 +58,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         told.AddRange(Scrub());
         Assert.Equal([_own], told);
         Decide(sent, isTaken);
-        Assert.Equal((!isTaken, isTaken), (_disk.Exists(SnapshotName.Of(_own.Last)), _disk.Exists(SnapshotName.Damaged(_own.Last))));
+        Assert.Equal((!isTaken, isTaken), (_disk.Exists(SnapshotName.Of(_own.Last)), _disk.Exists(SnapshotName.Corrupted(_own.Last))));
     }
 
     [Fact]

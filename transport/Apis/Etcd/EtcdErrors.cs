@@ -72,8 +72,8 @@ internal static partial class EtcdErrors
                 return new RpcException(Translate(rejection, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(rejection.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
-            case StorageDamagedException damage:
-                return Own(StatusCode.Unavailable, $"this node cannot read a stored value; retry on another node: {damage.Message}");
+            case StorageDamagedException corruption:
+                return Own(StatusCode.Unavailable, $"this node cannot read a stored value; retry on another node: {corruption.Message}");
             case OperationCanceledException or IOException or SocketException:
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:

@@ -53,8 +53,8 @@ public sealed partial class EngineMetrics : IDisposable
     private long _scrubbedBytes;
     private long _scrubPasses;
     private long _scrubRepairs;
-    private long _scrubDamage;
-    private bool _wasDamaged;
+    private long _scrubCorruptions;
+    private bool _wasCorrupted;
     private bool _isStorageFull;
 
     internal EngineMetrics(uint node)
@@ -235,7 +235,7 @@ public sealed partial class EngineMetrics : IDisposable
     public long LogRepairs => Interlocked.Read(ref _repairs);
 
     /// <summary>Gets a value indicating whether part of the log or of a snapshot was unreadable at startup.</summary>
-    public bool WasDamaged => Volatile.Read(ref _wasDamaged);
+    public bool WasDamaged => Volatile.Read(ref _wasCorrupted);
 
     /// <summary>
     /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost. That happens at an operator's request,
@@ -263,7 +263,7 @@ public sealed partial class EngineMetrics : IDisposable
     /// Gets the number of log segments, snapshots and pages (the store's data files) in which the running node has found corruption that checksums cannot
     /// repair, since startup.
     /// </summary>
-    public long ScrubDamage => Interlocked.Read(ref _scrubDamage);
+    public long ScrubDamage => Interlocked.Read(ref _scrubCorruptions);
 
     /// <summary>Stops publishing this node's metrics through the meter.</summary>
     public void Dispose()
@@ -333,7 +333,7 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal void OnOpened(in LogRecovery found)
     {
-        Volatile.Write(ref _wasDamaged, found.Damage.Length > 0);
+        Volatile.Write(ref _wasCorrupted, found.Damage.Length > 0);
         Interlocked.Exchange(ref _repairs, found.Repairs);
     }
 
@@ -357,7 +357,7 @@ public sealed partial class EngineMetrics : IDisposable
                 Volatile.Write(ref _isStorageFull, isFull);
                 break;
             case SnapshotResult.Damaged or PagesDamaged { Damage: not null }:
-                Interlocked.Increment(ref _scrubDamage);
+                Interlocked.Increment(ref _scrubCorruptions);
                 break;
             case PageRewritten:
                 Interlocked.Increment(ref _scrubRepairs);
@@ -370,7 +370,7 @@ public sealed partial class EngineMetrics : IDisposable
         Interlocked.Add(ref _scrubbedBytes, step.Bytes);
         if (step.EndsPass) Interlocked.Increment(ref _scrubPasses);
         if (step.Repaired.Length > 0) Interlocked.Increment(ref _scrubRepairs);
-        if (step.Damage.Length > 0) Interlocked.Increment(ref _scrubDamage);
+        if (step.Damage.Length > 0) Interlocked.Increment(ref _scrubCorruptions);
     }
 
     /// <summary>Records the duration of a disk sync. This runs the application's metric listeners, and ignores any exception that they throw.</summary>

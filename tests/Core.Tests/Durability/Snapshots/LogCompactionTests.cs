@@ -36,10 +36,10 @@ public sealed class LogCompactionTests
     [InlineData(51, 0, 41)]
     [InlineData(21, 20, 51)]
     [InlineData(20, 20, 41)]
-    public void Corruption_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long damaged, long dropped, long firstIndex)
+    public void Corruption_counts_from_the_first_entry_of_the_log_to_the_last_of_the_snapshot(long corrupted, long dropped, long firstIndex)
     {
         if (dropped > 0) _log.DropThrough(dropped);
-        _compaction.CorruptedThrough = damaged;
+        _compaction.CorruptedThrough = corrupted;
         Compact(snapshotIndex: 50);
         Assert.Equal(firstIndex, _log.FirstIndex);
     }

@@ -21,12 +21,12 @@ public sealed class RejectedSnapshotTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_corrupt_snapshot_is_still_replaced_when_a_received_one_is_rejected(bool isOtherDamaged)
+    public void A_corrupt_snapshot_is_still_replaced_when_a_received_one_is_rejected(bool isOtherCorrupted)
     {
         Node node = Start(start => LoneNode.BehindSnapshot(start, 10));
-        node.OnSnapshot(Damage(node.Raft.Snapshot), TimeSpan.Zero);
+        node.OnSnapshot(CorruptionFound(node.Raft.Snapshot), TimeSpan.Zero);
         node.OnSnapshot(new SnapshotResult.Received(Sent, node.BeginRestore()), TimeSpan.Zero);
-        if (isOtherDamaged) node.OnSnapshot(Damage(Sent), TimeSpan.Zero);
+        if (isOtherCorrupted) node.OnSnapshot(CorruptionFound(Sent), TimeSpan.Zero);
         node.Pump(TimeSpan.Zero);
         Assert.Contains(new SnapshotRequest.Remove(Sent), _requests);
         using SnapshotCapture capture = Assert.Single(_requests.OfType<SnapshotRequest.Save>()).Capture;
@@ -47,7 +47,7 @@ public sealed class RejectedSnapshotTests
         Assert.Equal(own.IsWitness, Assert.IsType<SnapshotRequest.Store>(Assert.Single(_requests)).MayLackData);
     }
 
-    private static SnapshotResult.Scrubbed Damage(SnapshotId snapshot) => new(new ScrubStep(1, EndsPass: false, DamagedSnapshot: snapshot));
+    private static SnapshotResult.Scrubbed CorruptionFound(SnapshotId snapshot) => new(new ScrubStep(1, EndsPass: false, DamagedSnapshot: snapshot));
 
     private Node Start(Func<NodeStart, NodeStart> change) => new LoneNode { OnSnapshotRequest = _requests.Add }.Start(voters: 3, change);
 }

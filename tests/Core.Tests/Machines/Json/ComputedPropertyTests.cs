@@ -26,11 +26,11 @@ public sealed class ComputedPropertyTests
     public void Adding_JsonIgnore_ends_the_warning_still_reads_old_snapshots_and_prevents_comparison_with_old_hashes()
     {
         JsonFormat<ImmutableList<Coupon>> old = Format(ImmutableList<Coupon>.Empty, version: 1);
-        JsonFormat<ImmutableList<MendedCoupon>> mended = Format(ImmutableList<MendedCoupon>.Empty, version: 1);
+        JsonFormat<ImmutableList<MendedCoupon>> repaired = Format(ImmutableList<MendedCoupon>.Empty, version: 1);
 
-        Assert.Empty(mended.Warnings());
-        Assert.Equal(new MendedCoupon(2000), Assert.Single(mended.Restore(old.Pieces([new Coupon(2000)]))));
-        Assert.NotEqual(new Vocabulary(old.First).ShapeWith(""), new Vocabulary(mended.First).ShapeWith(""));
+        Assert.Empty(repaired.Warnings());
+        Assert.Equal(new MendedCoupon(2000), Assert.Single(repaired.Restore(old.Pieces([new Coupon(2000)]))));
+        Assert.NotEqual(new Vocabulary(old.First).ShapeWith(""), new Vocabulary(repaired.First).ShapeWith(""));
     }
 
     private sealed record Coupon(int Year)

@@ -40,9 +40,9 @@ public sealed class RecentCommandsTests
     public void A_corrupt_call_is_recorded_without_a_fault()
     {
         byte[] body = BodyOf(new ServiceCommand.Call("Hold", "key", "{}"u8.ToArray(), IsRemote: true));
-        byte[][] damaged = [.. Enumerable.Range(1, body.Length).Select(length => body[..length]), [body[0], .. Enumerable.Repeat((byte)0xFF, 20)]];
-        for (int i = 0; i < damaged.Length; i++) _recent.OnExecuting(new MachineStep(StepKind.Service, new ApplyContext(i + 1), damaged[i]), service: null);
-        Assert.Equal(damaged.Length, _recent.ToArray().Length);
+        byte[][] corrupted = [.. Enumerable.Range(1, body.Length).Select(length => body[..length]), [body[0], .. Enumerable.Repeat((byte)0xFF, 20)]];
+        for (int i = 0; i < corrupted.Length; i++) _recent.OnExecuting(new MachineStep(StepKind.Service, new ApplyContext(i + 1), corrupted[i]), service: null);
+        Assert.Equal(corrupted.Length, _recent.ToArray().Length);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class NodeGapTests
     [Fact]
     public void All_peers_are_asked_at_startup_and_after_every_election_timeout()
     {
-        ScriptedNode node = Damaged("1:5 1:6");
+        ScriptedNode node = Corrupted("1:5 1:6");
         Assert.Equal((true, 6L), (node.Node.IsFilling, node.Node.ReadableIndex));
         node.Pump();
         var request = new FillRequest(Position("1:5"), 3);
@@ -35,7 +35,7 @@ public sealed class NodeGapTests
     [InlineData("1:2, 1:7", true, "1:7")]
     [InlineData("", false, "")]
     public void The_gap_before_the_end_is_asked_for_first_and_then_those_before_other_pieces_beyond_the_log(string pieces, bool mayBeFilled, string anchors) =>
-        Assert.Equal(anchors, NextAnchors(Damaged(pieces, mayBeFilled)));
+        Assert.Equal(anchors, NextAnchors(Corrupted(pieces, mayBeFilled)));
 
     [Fact]
     public void A_node_that_lacks_nothing_asks_for_nothing()
@@ -49,7 +49,7 @@ public sealed class NodeGapTests
     [InlineData("1:5, 1:9", "1:9 1:4")]
     public void A_peer_that_knows_a_part_of_a_gap_is_immediately_asked_for_the_rest(string pieces, string askedLater)
     {
-        ScriptedNode node = Damaged(pieces);
+        ScriptedNode node = Corrupted(pieces);
         Respond(node, "1:19 1:20");
         Assert.Empty(node.Take<FillRequest>());
         Respond(node, "1:3 1:4 1:5");
@@ -62,7 +62,7 @@ public sealed class NodeGapTests
     [InlineData(false)]
     public void A_gap_that_is_closed_ends_the_recovery_only_if_nothing_else_may_be_missing(bool mayBeFilled)
     {
-        ScriptedNode node = Damaged("1:5 1:6", mayBeFilled);
+        ScriptedNode node = Corrupted("1:5 1:6", mayBeFilled);
         Respond(node, "1:2 1:3 1:4 1:5");
         Assert.Equal((false, Position("1:6"), !mayBeFilled), (node.Node.IsFilling, node.Raft.Log.Last, node.Raft.IsRecovering));
         Assert.Equal(("", mayBeFilled ? 0 : 6L), (NextAnchors(node), node.Node.ReadableIndex));
@@ -89,7 +89,7 @@ public sealed class NodeGapTests
     [InlineData(EntryKind.Omitted)]
     public void A_response_with_an_unreadable_membership_or_without_data_fills_nothing(EntryKind kind)
     {
-        ScriptedNode node = Damaged("1:4");
+        ScriptedNode node = Corrupted("1:4");
         Entry[] entries = [new Entry(Position("1:3"), kind, kind == EntryKind.Membership ? new byte[3] : default)];
         node.Receive(3, new FillAnswer(Position("1:4"), Position("1:2"), 1), new(entries));
         Assert.Equal((true, 2L), (node.Node.IsFilling, node.Raft.Log.LastIndex));
@@ -98,7 +98,7 @@ public sealed class NodeGapTests
     [Fact]
     public void An_earlier_gap_that_is_closed_enters_the_log_only_with_an_accepted_loss()
     {
-        ScriptedNode node = Damaged("1:5, 1:9");
+        ScriptedNode node = Corrupted("1:5, 1:9");
         Respond(node, "1:2 1:3 1:4 1:5");
         Assert.Equal("1:9", NextAnchors(node));
         Assert.Equal(LossOutcome.WouldGiveUpMore, node.Node.AcceptLoss(node.Now).Outcome);
@@ -111,7 +111,7 @@ public sealed class NodeGapTests
     [InlineData("1:2 1:3 1:4 1:5 1:6 1:7", "1:2 1:3 1:4")]
     public void An_accepted_loss_keeps_the_furthest_of_the_earlier_gaps_that_are_closed(string first, string second)
     {
-        ScriptedNode node = Damaged("1:4, 1:7, 1:11");
+        ScriptedNode node = Corrupted("1:4, 1:7, 1:11");
         Respond(node, first);
         Respond(node, second);
         Assert.Equal(Position("1:7"), AcceptLoss(node));
@@ -120,7 +120,7 @@ public sealed class NodeGapTests
     [Fact]
     public void Entries_repaired_under_a_leader_that_sent_no_entries_are_kept_for_an_accepted_loss()
     {
-        ScriptedNode node = Damaged("1:4", mayBeFilled: false);
+        ScriptedNode node = Corrupted("1:4", mayBeFilled: false);
         node.Follow(2, term: 4);
         Respond(node, "1:2 1:3 1:4");
         node.Receive(3, new StaleTerm(5));
@@ -134,7 +134,7 @@ public sealed class NodeGapTests
     [InlineData(false)]
     public void Repaired_entries_are_forgotten_when_a_leader_sends_an_entry(bool hasPassEnded)
     {
-        ScriptedNode node = Damaged("1:5, 1:9");
+        ScriptedNode node = Corrupted("1:5, 1:9");
         Respond(node, "1:2 1:3 1:4 1:5");
         node.Follow(2, term: 4);
         node.Append(Entries("1:3"));
@@ -146,7 +146,7 @@ public sealed class NodeGapTests
     [Fact]
     public void A_response_in_the_pass_in_which_a_leader_sends_an_entry_fills_nothing()
     {
-        ScriptedNode node = Damaged("1:5");
+        ScriptedNode node = Corrupted("1:5");
         node.Follow(2, term: 4);
         Assert.True(node.Node.IsFilling);
         node.Append(Entries("1:3"));
@@ -157,7 +157,7 @@ public sealed class NodeGapTests
     [Fact]
     public void A_leaders_snapshot_ends_the_repair()
     {
-        ScriptedNode node = Damaged("1:5, 1:9");
+        ScriptedNode node = Corrupted("1:5, 1:9");
         node.Follow(2, term: 4);
         node.Take<FillRequest>();
         node.Install(Position("4:3"));
@@ -167,7 +167,7 @@ public sealed class NodeGapTests
     [Fact]
     public void The_end_of_the_recovery_ends_the_repair()
     {
-        ScriptedNode node = Damaged("1:5");
+        ScriptedNode node = Corrupted("1:5");
         node.Follow(2, term: 4);
         RecoveryNotice request = Assert.Single(node.Take<RecoveryNotice>()).Message;
         node.Receive(2, request with { Step = RecoveryStep.Target, Reason = RecoveryReason.None });
@@ -182,7 +182,7 @@ public sealed class NodeGapTests
     [InlineData("2:7", 1_000, null)]
     public void A_peer_is_sent_the_entries_before_its_anchor_from_the_log_or_from_after_a_gap(string anchor, int bytesMax, string? expected)
     {
-        ScriptedNode node = Damaged("1:5 1:6 1:7", options: new RaftOptions { AppendBytesMax = bytesMax });
+        ScriptedNode node = Corrupted("1:5 1:6 1:7", options: new RaftOptions { AppendBytesMax = bytesMax });
         node.Receive(3, new FillRequest(Position(anchor), 1));
         Assert.Equal(expected is null ? [] : [(3, expected)], node.TakeLetters<FillAnswer>().Select(letter => (letter.To, Text(letter.Entries))));
     }
@@ -197,7 +197,7 @@ public sealed class NodeGapTests
     }
 
     /// <summary>Creates a node whose log is 1:1 1:2, with these readable pieces after it.</summary>
-    private static ScriptedNode Damaged(string pieces, bool mayBeFilled = true, RaftOptions? options = null) =>
+    private static ScriptedNode Corrupted(string pieces, bool mayBeFilled = true, RaftOptions? options = null) =>
         new(Usual with { Raft = options ?? Usual.Raft }, change: start =>
         {
             foreach (Entry entry in Entries("1:1 1:2")) start.Log.Append(entry);

@@ -395,8 +395,8 @@ public sealed class NodeSavingTests
         return node;
     }
 
-    private static void Scrub(ScriptedNode node, SnapshotId damaged) =>
-        node.Node.OnSnapshot(new SnapshotResult.Scrubbed(new ScrubStep(1, EndsPass: true, DamagedSnapshot: damaged)), node.Now);
+    private static void Scrub(ScriptedNode node, SnapshotId corrupted) =>
+        node.Node.OnSnapshot(new SnapshotResult.Scrubbed(new ScrubStep(1, EndsPass: true, DamagedSnapshot: corrupted)), node.Now);
 
     private static (long FullBelow, long LeavesFree, bool IsBeside) RoomKeptBy(PersistBatch batch) =>
         (batch.FullBelow, batch.LeavesFree, batch.IsBesideSnapshot);

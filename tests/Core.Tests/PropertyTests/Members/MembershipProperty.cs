@@ -22,7 +22,7 @@ internal static class MembershipProperty
             PlainMembers other = Vary(list, dice);
             if (other.IsSound) JudgePair(list, other);
             JudgeBytes(other.ToBytes(), other.IsSound);
-            JudgeBytes(Damage(list.ToBytes(), dice), isSound: null);
+            JudgeBytes(Corrupt(list.ToBytes(), dice), isSound: null);
         }
 
         TryHistory(dice);
@@ -94,7 +94,7 @@ internal static class MembershipProperty
         return list with { Members = members };
     }
 
-    private static byte[] Damage(byte[] bytes, TestDice dice)
+    private static byte[] Corrupt(byte[] bytes, TestDice dice)
     {
         switch (dice.Below(6))
         {

@@ -12,14 +12,14 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 /// <param name="Path">The log up to its first gap.</param>
 /// <param name="SnapshotIndex">The last index of the snapshot. Up to this index, the node has only the last position.</param>
 /// <param name="Pieces">The other readable runs of entries.</param>
-internal sealed record DamagedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pieces)
+internal sealed record CorruptedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pieces)
 {
     /// <summary>Generates a log, mostly from one path that the nodes share.</summary>
-    public static DamagedLog Draw(TestDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
+    public static CorruptedLog Draw(TestDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
     {
         Entry[] path = dice.Chance(0.75) ? common[..(dice.Chance(0.3) ? lengthMax : dice.Between(0, lengthMax))] : tree.DrawPath();
         Entry[][] drawn = [.. Enumerable.Range(0, pieces).Select(_ => tree.DrawPiece(dice.Chance(0.8) ? common : tree.DrawPath(lengthMin: 1)))];
-        return new DamagedLog(
+        return new CorruptedLog(
             path, dice.Chance(0.6) ? 0 : dice.Between(0, path.Length),
             [.. drawn.Where(piece => !LogTree.Has(path, piece[0].Position)).OrderBy(piece => piece[0].Index)]);
     }

@@ -24,7 +24,7 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
     /// <summary>The snapshots whose states have not been disposed of.</summary>
     public IEnumerable<SnapshotId> Restored => _states.Where(state => !state.IsDisposed).Select(state => state.Of);
 
-    public static string DamageOf(SnapshotId snapshot) => $"{snapshot.Last} is damaged";
+    public static string CorruptionOf(SnapshotId snapshot) => $"{snapshot.Last} is damaged";
 
     public static string Written(RecoveryReason? recovery, long? cutFrom, long restartsBehind) =>
         $"write {recovery}, cut from {cutFrom} behind {restartsBehind}";
@@ -46,7 +46,7 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
     public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore)
     {
         Snapshot stored = snapshots.Single(other => other.Id == snapshot);
-        if (stored.IsDamaged) throw new StorageDamagedException(DamageOf(snapshot));
+        if (stored.IsCorrupted) throw new StorageDamagedException(CorruptionOf(snapshot));
         ((State)restore.State).Of = snapshot;
         if (LogTree.MembersOf(stored.Path) is { } members) restore.Read(SnapshotSection.Membership, MembershipFormat.Write(members));
         return snapshot;
@@ -93,8 +93,8 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
     public void Restore(IStateRestore restore, long appliedIndex) => throw new NotSupportedException();
 
     /// <param name="Path">The entries that the snapshot covers. An empty path represents a missing snapshot.</param>
-    /// <param name="IsDamaged">Whether the snapshot is unreadable.</param>
-    public sealed record Snapshot(Entry[] Path, bool IsDamaged)
+    /// <param name="IsCorrupted">Whether the snapshot is unreadable.</param>
+    public sealed record Snapshot(Entry[] Path, bool IsCorrupted)
     {
         public SnapshotId Id => LoneNode.SnapshotAt(LogTree.LastOf(Path));
     }

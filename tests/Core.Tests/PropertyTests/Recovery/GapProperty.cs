@@ -28,10 +28,10 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 
     private readonly TestDice _dice;
     private readonly LogTree _tree;
-    private readonly DamagedLog _own;
+    private readonly CorruptedLog _own;
 
     /// <summary>The logs of nodes 2 and 3, or only of node 2 if node 3 is down.</summary>
-    private readonly DamagedLog[] _peers;
+    private readonly CorruptedLog[] _peers;
     private readonly Entry[] _end;
     private readonly bool _mayBeFilled;
     private readonly bool _isWitness;
@@ -46,10 +46,10 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     /// <summary>The log that a leader has given the node, or null if no leader has.</summary>
     private Entry[]? _given;
 
-    private GapProperty(TestDice dice, LogTree tree, Entry[] common, DamagedLog own)
+    private GapProperty(TestDice dice, LogTree tree, Entry[] common, CorruptedLog own)
     {
         (_dice, _tree, _own) = (dice, tree, own);
-        _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => DamagedLog.Draw(dice, tree, common, common.Length, dice.Between(0, 3)))];
+        _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => CorruptedLog.Draw(dice, tree, common, common.Length, dice.Between(0, 3)))];
         _mayBeFilled = dice.Chance(0.5) && own.Pieces[^1][0].Index > own.SnapshotIndex + 1;
         _end = _mayBeFilled ? own.Pieces[^1] : own.Pieces.MaxBy(piece => piece[^1].Position)!;
         _isWitness = dice.Chance(0.12);
@@ -72,7 +72,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         for (int start = 0; start < 8; start++)
         {
             Entry[] common = tree.Of(dice.Between(2, LogTree.Terms));
-            var own = DamagedLog.Draw(dice, tree, common, common.Length / 2, dice.Between(2, 4));
+            var own = CorruptedLog.Draw(dice, tree, common, common.Length / 2, dice.Between(2, 4));
             for (int i = 0; i < 2; i++) own.Respond(DrawRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
             if (own.Pieces.Length > 0) new GapProperty(dice, tree, common, own).Run();
         }
@@ -185,7 +185,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         {
             bool isOwn = _own.PiecesLeadingTo(entry).Any();
             if (_own.Contains(_tree.Before(entry))) return isOwn || _own.LogLeadsTo(entry) || PeerLeadsTo(entry);
-            bool IsGivenBy(DamagedLog peer) => peer.LogLeadsTo(entry) ? entry.Index - 1 > peer.SnapshotIndex : peer.PiecesLeadingTo(entry).Any();
+            bool IsGivenBy(CorruptedLog peer) => peer.LogLeadsTo(entry) ? entry.Index - 1 > peer.SnapshotIndex : peer.PiecesLeadingTo(entry).Any();
             if (!isOwn && !_peers.Any(IsGivenBy)) return false;
         }
 

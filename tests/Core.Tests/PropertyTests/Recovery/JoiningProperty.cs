@@ -18,7 +18,7 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 internal static class JoiningProperty
 {
     private static readonly SessionOptions Sessions = new();
-    private static readonly Snapshot None = new([], IsDamaged: false);
+    private static readonly Snapshot None = new([], IsCorrupted: false);
 
     public static void Run(DeterministicRandom random)
     {
@@ -30,7 +30,7 @@ internal static class JoiningProperty
             Snapshot[] snapshots =
             [
                 .. Enumerable.Range(0, dice.Between(0, 3))
-                    .Select(_ => new Snapshot(dice.Chance(0.5) ? path[..dice.Between(0, path.Length)] : tree.DrawPath(), IsDamaged: dice.Chance(0.15)))
+                    .Select(_ => new Snapshot(dice.Chance(0.5) ? path[..dice.Between(0, path.Length)] : tree.DrawPath(), IsCorrupted: dice.Chance(0.15)))
                     .Where(snapshot => snapshot.Path.Length > 0).DistinctBy(snapshot => snapshot.Path.Length)
                     .OrderByDescending(snapshot => snapshot.Path.Length),
             ];
@@ -55,19 +55,19 @@ internal static class JoiningProperty
     private static void Start(LogRecovery found, Entry[] path, Entry[] entries, Snapshot[] snapshots, bool isOnlyVoter)
     {
         bool Joins(Snapshot other) => entries.Length == 0 || (entries[0].Index <= other.Path.Length + 1 && LogTree.Has(path, other.Id.Last));
-        Snapshot[] damaged = [.. snapshots.TakeWhile(snapshot => snapshot.IsDamaged)];
-        Snapshot used = snapshots.ElementAtOrDefault(damaged.Length) ?? None;
+        Snapshot[] corrupted = [.. snapshots.TakeWhile(snapshot => snapshot.IsCorrupted)];
+        Snapshot used = snapshots.ElementAtOrDefault(corrupted.Length) ?? None;
 
         // The first index of a corrupt log proves nothing.
         long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
-        bool isMissing = damaged.Length == 0 && used.Path.Length < restsOn;
+        bool isMissing = corrupted.Length == 0 && used.Path.Length < restsOn;
         List<string> changes = [];
-        if (!Joins(used) && damaged.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
+        if (!Joins(used) && corrupted.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
         {
             // The snapshot was never acknowledged, and the log may have been: unless the snapshot may simply have overtaken it.
             Snapshot older = snapshots.ElementAtOrDefault(1) ?? None;
             bool differs = path.Length >= used.Path.Length || LogTree.LastOf(path).Term > used.Id.Last.Term;
-            if (differs && !older.IsDamaged && Joins(older) && older.Path.Length >= restsOn)
+            if (differs && !older.IsCorrupted && Joins(older) && older.Path.Length >= restsOn)
             {
                 changes.Add($"remove {used.Id.Last}");
                 used = older;
@@ -76,11 +76,11 @@ internal static class JoiningProperty
 
         bool isCut = !Joins(used);
         Entry[] log = isCut || entries.Length == 0 ? used.Path : path;
-        bool isLost = isMissing || damaged.Any(snapshot => snapshot.Path.Length > log.Length);
+        bool isLost = isMissing || corrupted.Any(snapshot => snapshot.Path.Length > log.Length);
         using var storage = new FoundStorage(found, entries, snapshots);
         if (isOnlyVoter && isLost && isCut)
         {
-            StartInVain(storage, isMissing ? $"up to {restsOn}," : FoundStorage.DamageOf(damaged[0].Id));
+            StartInVain(storage, isMissing ? $"up to {restsOn}," : FoundStorage.CorruptionOf(corrupted[0].Id));
             return;
         }
 
@@ -90,7 +90,7 @@ internal static class JoiningProperty
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
         bool wasAllInSnapshot = isLost && entries.Length == 0 && found.Recovery == RecoveryReason.None && restsOn > used.Path.Length;
         if (wasAllInSnapshot) changes.AddRange(FoundStorage.Written(reason, 1, restsOn), "sync");
-        changes.AddRange(damaged.Select(snapshot => $"set aside {snapshot.Id.Last}"));
+        changes.AddRange(corrupted.Select(snapshot => $"set aside {snapshot.Id.Last}"));
 
         NodeRecovery start = NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter);
         SameList("what a start changes", changes, storage.Changes);
@@ -103,7 +103,7 @@ internal static class JoiningProperty
         Same("why a start recovers, and what is committed", (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (said.Recovery, said.Committed));
         Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), said.Pieces?.Count ?? 0);
         Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, said.MayBeFilled);
-        IEnumerable<string> problems = damaged.Select(snapshot => FoundStorage.DamageOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
+        IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
         string[] told = said.Damage.Length == 0 ? [] : said.Damage.Split("; ");
         if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {restsOn},", StringComparison.Ordinal), "a missing snapshot is named");
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));

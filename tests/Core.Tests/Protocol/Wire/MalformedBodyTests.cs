@@ -59,8 +59,8 @@ public sealed class MalformedBodyTests
     {
         Gen<(Sample Sample, (int At, byte To)[] Damage)> inputs =
             from sample in SampleGenerators.AnyKind
-            from damage in (from at in Gen.Choose(0, 10_000) from to in Gen.Choose(0, 255) select (at, (byte)to)).NonEmptyListOf()
-            select (sample, damage.ToArray());
+            from corruption in (from at in Gen.Choose(0, 10_000) from to in Gen.Choose(0, 255) select (at, (byte)to)).NonEmptyListOf()
+            select (sample, corruption.ToArray());
         return Prop.ForAll(inputs.ToArbitrary(), input =>
         {
             byte[] frame = input.Sample.ToFrame();

@@ -22,9 +22,9 @@ public sealed class ArchiveInspectionTests : IDisposable
 
         await File.WriteAllBytesAsync(runs[0], (await File.ReadAllBytesAsync(runs[0]))[..^1]);
         await File.AppendAllTextAsync(runs[1], "x");
-        ArchiveReport damaged = await VerifyAsync();
-        Assert.Equal((false, 2, last - FirstOf(fulls[1])), (damaged.IsSound, damaged.FullBackups, damaged.Entries));
-        AssertNames(damaged, runs[0], runs[1]);
+        ArchiveReport corrupted = await VerifyAsync();
+        Assert.Equal((false, 2, last - FirstOf(fulls[1])), (corrupted.IsSound, corrupted.FullBackups, corrupted.Entries));
+        AssertNames(corrupted, runs[0], runs[1]);
 
         await File.WriteAllBytesAsync(fulls[0], (await File.ReadAllBytesAsync(fulls[0]))[..^1]);
         File.Delete(runs[^2]);

@@ -101,9 +101,9 @@ public sealed class ArchiveRestoreTests : IDisposable
         {
             byte[] sound = await File.ReadAllBytesAsync(file), changed = [.. sound];
             changed[changed.Length / 2] ^= 4;
-            foreach (byte[] damaged in new[] { changed, sound[..^1], [], [.. sound, 0] })
+            foreach (byte[] corrupted in new[] { changed, sound[..^1], [], [.. sound, 0] })
             {
-                await File.WriteAllBytesAsync(file, damaged);
+                await File.WriteAllBytesAsync(file, corrupted);
                 Assert.Contains(Path.GetFileName(file), (await Assert.ThrowsAsync<InvalidDataException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
             }
 

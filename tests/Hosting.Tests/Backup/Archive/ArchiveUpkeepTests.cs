@@ -46,8 +46,8 @@ public sealed class ArchiveUpkeepTests : IDisposable
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "first"));
         await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "second"));
-        string damaged = _place.FilesOf("*.log")[^1];
-        await File.WriteAllBytesAsync(damaged, new byte[new FileInfo(damaged).Length]);
+        string corrupted = _place.FilesOf("*.log")[^1];
+        await File.WriteAllBytesAsync(corrupted, new byte[new FileInfo(corrupted).Length]);
 
         // The leader reads the run when it has enough of them to merge.
         for (int runs = 0; runs < 60 && _place.FilesOf("*.snap").Length < 2; runs++) await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "later"));

@@ -48,7 +48,7 @@ public sealed class DurableMachineTests
     [InlineData("stale", "older than the checkpoint")]
     [InlineData("foreign", "copied from another node")]
     [InlineData("corrupted", "is corrupted")]
-    public async Task Files_that_cannot_be_trusted_are_replaced_by_the_state_of_a_peer(string damage, string logged)
+    public async Task Files_that_cannot_be_trusted_are_replaced_by_the_state_of_a_peer(string corruption, string logged)
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(3);
         int node = await cluster.FollowerAsync();
@@ -60,8 +60,8 @@ public sealed class DurableMachineTests
         byte[] corrupted = await File.ReadAllBytesAsync(file);
         corrupted[10] ^= 1;
         byte[] foreign = await File.ReadAllBytesAsync(cluster.FileOf((node % 3) + 1));
-        if (damage == "missing") Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
-        else await File.WriteAllBytesAsync(file, damage switch { "stale" => stale, "foreign" => foreign, _ => corrupted });
+        if (corruption == "missing") Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+        else await File.WriteAllBytesAsync(file, corruption switch { "stale" => stale, "foreign" => foreign, _ => corrupted });
 
         await cluster.StartNodeAsync(node);
         await cluster.AssertCountsAsync("a=2 b=1 c=1");

@@ -38,7 +38,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
             await UntilJobHasLookedAsync(release, times: 5);
             await writing.ProgressAsync(10);
             Assert.Equal(before[1..], kubelet.Ready.OrderBy(pod => pod.Name, StringComparer.Ordinal).Select(pod => pod.Uid));
-            await kubelet.MendAsync();
+            await kubelet.RepairAsync();
             await release.AssertSucceedsAsync(upgrade);
         }
 
@@ -53,7 +53,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
         await kubelet.FailAsync(Pods);
         foreach (string pod in Pods) await Api.DeleteAsync(release.PathOf($"pods/{pod}"));
-        await kubelet.MendAsync();
+        await kubelet.RepairAsync();
         await release.UntilAllVoteAsync(writer);
         await writing.ProgressAsync(10);
 

@@ -139,7 +139,7 @@ internal sealed class Installation : IAsyncDisposable
     {
         await Kubelet.FailAsync(pods);
         foreach (string pod in pods) System.IO.Directory.Delete(await _containers.VolumeOfAsync($"data-{pod}"), recursive: true);
-        await Kubelet.MendAsync();
+        await Kubelet.RepairAsync();
     }
 
     public Task UntilAllVoteAsync(Writer writer, int pods = 3) =>

@@ -42,7 +42,7 @@ internal sealed class Kubelet : IAsyncDisposable
     });
 
     /// <summary>Brings all failed machines back.</summary>
-    public Task MendAsync() => InTurnAsync(() =>
+    public Task RepairAsync() => InTurnAsync(() =>
     {
         _down.Clear();
         return Task.CompletedTask;

@@ -3,7 +3,7 @@ using System.Text;
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
 /// <summary>A single node with one checkpoint, whose pages hold a value that a test can corrupt. No checkpoint is due, and no scrub runs.</summary>
-internal static class DamagedValue
+internal static class CorruptedValue
 {
     /// <summary>This key sorts after all other keys.</summary>
     public const string Key = "victim";
@@ -45,7 +45,7 @@ internal static class DamagedValue
 
     /// <summary>Kills the node, and overwrites part of the value in its page.</summary>
     /// <returns>The name of the page's file.</returns>
-    public static async Task<string> KillAndDamageAsync(RealCluster cluster)
+    public static async Task<string> KillAndCorruptAsync(RealCluster cluster)
     {
         await cluster[1].KillAsync();
         byte[] value = Encoding.UTF8.GetBytes(Value);

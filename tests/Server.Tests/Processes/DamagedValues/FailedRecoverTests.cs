@@ -1,5 +1,5 @@
 using DEngine.Server.CommandLine;
-using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
+using static DEngine.Server.Tests.Processes.DamagedValues.CorruptedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
@@ -17,7 +17,7 @@ public sealed class FailedRecoverTests
     public async Task A_corrupted_value_on_a_nearly_full_volume_is_reported_with_the_advice_to_keep_the_directory()
     {
         using RealCluster cluster = await StartAsync();
-        string page = await KillAndDamageAsync(cluster);
+        string page = await KillAndCorruptAsync(cluster);
         (string data, string saved) = (cluster.DataOf(1), cluster.DataOf(2));
         Directory.Move(data, saved);
         string[] volume = new SmallDisk(cluster.MakeDataOf(1), megabytes: 256).Around();

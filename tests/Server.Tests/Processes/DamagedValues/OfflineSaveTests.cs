@@ -1,7 +1,7 @@
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
-using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
+using static DEngine.Server.Tests.Processes.DamagedValues.CorruptedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
@@ -28,7 +28,7 @@ public sealed class OfflineSaveTests : IDisposable
             await client.CompactAsync(await client.PutAsync("last", "2"));
         }
 
-        await KillAndDamageAsync(cluster);
+        await KillAndCorruptAsync(cluster);
 
         Session saved = await SaveAsync(cluster);
         Session recovered = await Session.Run("recover", "--config", cluster.Configure(1), "--yes");
@@ -52,7 +52,7 @@ public sealed class OfflineSaveTests : IDisposable
             if (need == "compared") await client.CompactAsync((await client.CommitAsync(Txn.If(Txn.Value(Key).Is(Value)).Then(Txn.Put(Key, "new")))).Revision);
         }
 
-        string page = await KillAndDamageAsync(cluster);
+        string page = await KillAndCorruptAsync(cluster);
 
         Session saved = await SaveAsync(cluster);
 
@@ -65,7 +65,7 @@ public sealed class OfflineSaveTests : IDisposable
     public async Task A_missing_page_is_reported_with_the_recovery_options()
     {
         using RealCluster cluster = await StartAsync();
-        string page = await KillAndDamageAsync(cluster);
+        string page = await KillAndCorruptAsync(cluster);
         File.Delete(Path.Combine(cluster.DataOf(1), page));
 
         Session saved = await SaveAsync(cluster);
@@ -78,7 +78,7 @@ public sealed class OfflineSaveTests : IDisposable
     public async Task A_corrupted_value_is_taken_from_the_log_that_still_has_it()
     {
         using RealCluster cluster = await StartAsync(keepsLog: true);
-        await KillAndDamageAsync(cluster);
+        await KillAndCorruptAsync(cluster);
 
         Session saved = await SaveAsync(cluster);
 

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Etcd.Services;
 using Grpc.Core;
 using Grpc.Net.Client;
-using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
+using static DEngine.Server.Tests.Processes.DamagedValues.CorruptedValue;
 
 namespace DEngine.Server.Tests.Processes.DamagedValues;
 
@@ -18,7 +18,7 @@ public sealed class OnlineBackupTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _cluster = await StartAsync();
-        _page = await KillAndDamageAsync(_cluster);
+        _page = await KillAndCorruptAsync(_cluster);
         _cluster.Start(1);
         await _cluster.PutAsync("again", "1");
     }

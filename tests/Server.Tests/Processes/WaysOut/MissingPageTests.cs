@@ -140,20 +140,20 @@ public sealed class MissingPageTests
         using RealCluster cluster = new(Settings, nodes: 1);
         await FillAsync(cluster);
         await KillAllAsync(cluster);
-        List<int> damaged = [0, 1];
-        foreach (int number in damaged) Spoil(cluster, 1, ValueOf(number));
+        List<int> corrupted = [0, 1];
+        foreach (int number in corrupted) Spoil(cluster, 1, ValueOf(number));
         cluster.Start(1);
         await cluster.LeaderAsync();
         await using DEngineClient client = ClientOf(cluster);
-        foreach (int number in damaged) Assert.NotEqual(0, (await Session.Run("get", KeyOf(number), "--endpoints", cluster.Endpoints, "--timeout", "2")).ExitCode);
+        foreach (int number in corrupted) Assert.NotEqual(0, (await Session.Run("get", KeyOf(number), "--endpoints", cluster.Endpoints, "--timeout", "2")).ExitCode);
 
-        while (damaged.Count > 0)
+        while (corrupted.Count > 0)
         {
-            await RealCluster.UntilAsync(() => Task.FromResult(damaged.Exists(number => cluster.HasLogged(1, KeyOf(number)))));
-            int named = damaged.Find(number => cluster.HasLogged(1, KeyOf(number)));
+            await RealCluster.UntilAsync(() => Task.FromResult(corrupted.Exists(number => cluster.HasLogged(1, KeyOf(number)))));
+            int named = corrupted.Find(number => cluster.HasLogged(1, KeyOf(number)));
             await client.CompactAsync(await client.PutAsync(KeyOf(named), ValueOf(named)));
             Assert.Equal(0, (await cluster.Run("defrag")).ExitCode);
-            damaged.Remove(named);
+            corrupted.Remove(named);
         }
 
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("pages_damaged").GetInt32() == 0);

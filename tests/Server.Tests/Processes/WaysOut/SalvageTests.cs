@@ -8,13 +8,13 @@ namespace DEngine.Server.Tests.Processes.WaysOut;
 /// <summary><c>snapshot save --salvage</c> on the directory of a single node.</summary>
 public sealed class SalvageTests : IDisposable
 {
-    private readonly RealCluster _damaged = new(Settings, nodes: 1), _restored = new(RealCluster.Quick, nodes: 1);
+    private readonly RealCluster _corrupted = new(Settings, nodes: 1), _restored = new(RealCluster.Quick, nodes: 1);
 
-    private string Backup => _damaged.DataOf(1) + ".backup";
+    private string Backup => _corrupted.DataOf(1) + ".backup";
 
     public void Dispose()
     {
-        _damaged.Dispose();
+        _corrupted.Dispose();
         _restored.Dispose();
     }
 
@@ -23,21 +23,21 @@ public sealed class SalvageTests : IDisposable
     {
         const string Screaming = "bell\a\u001b[2J";
         long lease = 0;
-        await FillAsync(_damaged, async client =>
+        await FillAsync(_corrupted, async client =>
         {
             lease = (await client.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
             await client.PutAsync(Screaming, ValueOf(900), new PutOptions { Lease = lease });
             await client.PutAsync("leased", ValueOf(901), new PutOptions { Lease = lease });
         });
-        await using (DEngineClient client = ClientOf(_damaged))
+        await using (DEngineClient client = ClientOf(_corrupted))
         {
             await client.CommitAsync(Txn.If(Txn.Value(KeyOf(0)).Is(ValueOf(0))).Then(Txn.Put(LastKey, "equal")).Else(Txn.Put("never", "unequal")));
             await client.PutAsync(KeyOf(1), ValueOf(1) + "again");
         }
 
-        await KillAllAsync(_damaged);
-        foreach (int number in (int[])[0, 1, 900]) Spoil(_damaged, 1, ValueOf(number));
-        string[] files = FilesOf(_damaged, 1);
+        await KillAllAsync(_corrupted);
+        foreach (int number in (int[])[0, 1, 900]) Spoil(_corrupted, 1, ValueOf(number));
+        string[] files = FilesOf(_corrupted, 1);
 
         Session plain = await SaveAsync();
         Session salvaged = await SaveAsync("--salvage");
@@ -48,7 +48,7 @@ public sealed class SalvageTests : IDisposable
         Assert.Equal(
             [@"lost: $'bell\x07\x1b[2J'", $"lost: {KeyOf(0)}", "may be lost: never", $"may be old: {LastKey}"],
             salvaged.Out.Split(Environment.NewLine).Where(static line => line.StartsWith("lost:", StringComparison.Ordinal) || line.StartsWith("may be", StringComparison.Ordinal)));
-        Assert.Equal(files, FilesOf(_damaged, 1));
+        Assert.Equal(files, FilesOf(_corrupted, 1));
 
         await RestoreAsync(_restored, Backup);
         await using DEngineClient restored = ClientOf(_restored);
@@ -64,19 +64,19 @@ public sealed class SalvageTests : IDisposable
     public async Task A_key_is_listed_as_possibly_lost_if_an_omitted_write_would_have_detached_it_from_its_lease()
     {
         long lease = 0;
-        await FillAsync(_damaged, async client =>
+        await FillAsync(_corrupted, async client =>
         {
             lease = (await client.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
             await client.PutAsync("detached", "old", new PutOptions { Lease = lease });
         });
-        await using (DEngineClient client = ClientOf(_damaged))
+        await using (DEngineClient client = ClientOf(_corrupted))
         {
             await client.CommitAsync(Txn.If(Txn.Value(KeyOf(0)).Is(ValueOf(0))).Then(Txn.Put("detached", "new")));
             await client.RevokeLeaseAsync(lease);
         }
 
-        await KillAllAsync(_damaged);
-        Spoil(_damaged, 1, ValueOf(0));
+        await KillAllAsync(_corrupted);
+        Spoil(_corrupted, 1, ValueOf(0));
 
         Assert.Contains("may be lost: detached", (await SaveAsync("--salvage")).Out, StringComparison.Ordinal);
     }
@@ -86,12 +86,12 @@ public sealed class SalvageTests : IDisposable
     [InlineData(false)]
     public async Task A_page_without_its_summary_loses_no_key_of_another_page_and_possibly_stale_values_are_listed(bool isMissing)
     {
-        await FillAsync(_damaged, async client =>
+        await FillAsync(_corrupted, async client =>
         {
             await client.PutAsync(KeyOf(Keys - 1), "replaced in the lost page");
         });
-        await KillAllAsync(_damaged);
-        string page = PageWith(_damaged, 1, ValueOf(Keys - 1));
+        await KillAllAsync(_corrupted);
+        string page = PageWith(_corrupted, 1, ValueOf(Keys - 1));
         string content = await File.ReadAllTextAsync(page);
         int[] inPage = [.. Enumerable.Range(0, Keys).Where(number => content.Contains(ValueOf(number), StringComparison.Ordinal))];
         if (isMissing) File.Delete(page);
@@ -114,10 +114,10 @@ public sealed class SalvageTests : IDisposable
     [Fact]
     public async Task A_log_that_cannot_be_opened_loses_only_the_writes_after_the_checkpoint()
     {
-        await FillAsync(_damaged);
-        await KillAllAsync(_damaged);
-        string segment = Directory.GetFiles(_damaged.DataOf(1), "wal-*.log").Max(StringComparer.Ordinal)!;
-        File.Move(segment, Path.Combine(_damaged.DataOf(1), "wal-00000000000000ff.log"));
+        await FillAsync(_corrupted);
+        await KillAllAsync(_corrupted);
+        string segment = Directory.GetFiles(_corrupted.DataOf(1), "wal-*.log").Max(StringComparer.Ordinal)!;
+        File.Move(segment, Path.Combine(_corrupted.DataOf(1), "wal-00000000000000ff.log"));
 
         Session plain = await SaveAsync();
         Session salvaged = await SaveAsync("--salvage");
@@ -132,8 +132,8 @@ public sealed class SalvageTests : IDisposable
     [Fact]
     public async Task An_intact_directory_gives_the_same_backup_with_and_without_salvage()
     {
-        await FillAsync(_damaged);
-        await KillAllAsync(_damaged);
+        await FillAsync(_corrupted);
+        await KillAllAsync(_corrupted);
         await SaveAsync();
         byte[] plain = await File.ReadAllBytesAsync(Backup);
 
@@ -143,5 +143,5 @@ public sealed class SalvageTests : IDisposable
         Assert.Equal(plain, await File.ReadAllBytesAsync(Backup));
     }
 
-    private Task<Session> SaveAsync(params string[] flags) => Session.Run(["snapshot", "save", Backup, "--data-dir", _damaged.DataOf(1), .. flags]);
+    private Task<Session> SaveAsync(params string[] flags) => Session.Run(["snapshot", "save", Backup, "--data-dir", _corrupted.DataOf(1), .. flags]);
 }

@@ -5,7 +5,7 @@ using DEngine.Storage.Tests.Wal.Replay;
 namespace DEngine.Storage.Tests.Wal.Calls;
 
 /// <summary>Dropping a corrupted segment removes nothing that the next startup needs.</summary>
-public sealed class DropAfterDamageTests : IDisposable
+public sealed class DropAfterCorruptionTests : IDisposable
 {
     private readonly LogBench _bench = new();
 
@@ -15,7 +15,7 @@ public sealed class DropAfterDamageTests : IDisposable
     {
         _bench.Begin(10);
         _bench.Commit(new PersistBatch { TruncateFrom = 1, RestartsBehind = 20 });
-        Harm.Garble(_bench.Disk, 3);
+        LogCorruptor.Garble(_bench.Disk, 3);
         for (int step = 0; step < 10; step++) _bench.Log.Scrub(4096);
         Assert.Equal("2", _bench.Segments);
         Assert.Equal(21, _bench.Open().DroppedBefore);

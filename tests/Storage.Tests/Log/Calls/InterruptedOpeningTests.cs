@@ -24,11 +24,11 @@ public sealed class InterruptedOpeningTests
 
     private static readonly Dictionary<string, Action<LogBench>> Findings = new()
     {
-        ["end zeroed"] = bench => bench.Disk.Poke(First, Harm.Find(bench.Disk, 59).Offset, new byte[2 * 88]),
-        ["end cut off"] = bench => bench.Disk.Truncate(First, Harm.Find(bench.Disk, 58).Offset),
-        ["gap"] = bench => Harm.Garble(bench.Disk, 30),
-        ["first place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 0),
-        ["second place of the copy"] = bench => Harm.LosePlaceOfCopy(bench.Disk, 1),
+        ["end zeroed"] = bench => bench.Disk.Poke(First, LogCorruptor.Find(bench.Disk, 59).Offset, new byte[2 * 88]),
+        ["end cut off"] = bench => bench.Disk.Truncate(First, LogCorruptor.Find(bench.Disk, 58).Offset),
+        ["gap"] = bench => LogCorruptor.Garble(bench.Disk, 30),
+        ["first place of the copy"] = bench => LogCorruptor.LosePlaceOfCopy(bench.Disk, 0),
+        ["second place of the copy"] = bench => LogCorruptor.LosePlaceOfCopy(bench.Disk, 1),
         ["both places of the copy"] = bench => bench.Disk.Poke(HardStateFile.Name, 0, new byte[2 * HardStateFile.SlotBytes]),
         ["earlier life"] = bench => bench.Options = bench.Options with { Life = 6, LifeKnown = 5 },
     };
@@ -77,7 +77,7 @@ public sealed class InterruptedOpeningTests
     /// </summary>
     private static LogBench Prepare(string finding, bool isSegmentFull)
     {
-        var bench = new LogBench { Options = Harm.OneSegment with { Life = 1 } };
+        var bench = new LogBench { Options = LogCorruptor.OneSegment with { Life = 1 } };
         bench.Open();
         bench.Commit(new PersistBatch { HardState = Vote });
         LogHarness.Append(bench.Log, 1, 1, 60);

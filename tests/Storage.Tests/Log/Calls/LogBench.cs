@@ -56,7 +56,7 @@ internal sealed class LogBench : IDisposable
     public void BeginWithGap(int entries, long lost)
     {
         Begin(entries);
-        Harm.Garble(Disk, lost);
+        LogCorruptor.Garble(Disk, lost);
         Assert.True(Open().MayBeFilled);
     }
 

@@ -89,13 +89,13 @@ public sealed class OpeningTests : IDisposable
     [Theory]
     [InlineData(512)]
     [InlineData(1024)]
-    public void A_log_with_a_corrupted_hard_state_file_enters_recovery_wherever_Open_is_interrupted(int damagedBytes)
+    public void A_log_with_a_corrupted_hard_state_file_enters_recovery_wherever_Open_is_interrupted(int corruptedBytes)
     {
         for (int changes = 0; ; changes++)
         {
             using var bench = new LogBench();
             bench.Begin(10);
-            bench.Disk.Poke(HardStateFile.Name, 0, new byte[damagedBytes]);
+            bench.Disk.Poke(HardStateFile.Name, 0, new byte[corruptedBytes]);
             var crash = new DiskFault(DiskFaultKind.CrashBefore);
             bench.Disk.Faults = new FaultFrom(bench.Disk.OperationCount + changes, crash, Enum.GetValues<DiskOperationKind>());
             if (Record.Exception(() => bench.Open()) is not SimulatedCrashException) break;
@@ -282,7 +282,7 @@ public sealed class OpeningTests : IDisposable
     {
         _bench.Begin(10);
         _bench.ChangeCopy(committed: 9);
-        Harm.Garble(Disk, 3);
+        LogCorruptor.Garble(Disk, 3);
         LogRecovery found = _bench.Open(snapshot: 5);
         Assert.Equal((RecoveryReason.None, 0, 6), (found.Recovery, found.Committed, found.DroppedBefore));
     }
@@ -293,10 +293,10 @@ public sealed class OpeningTests : IDisposable
     {
         using var segments = new ScriptedSegments("1:1 term=1! 1:2 term=1 @");
         using (var copy = new HardStateFile(segments.Disk)) copy.Open(new HardState(1, default), LogCompleteness.Whole, segments.End);
-        Assert.True(segments.Replay().IsDamaged);
-        LogRecovery found = Harm.Reopen(segments.Disk, out _);
+        Assert.True(segments.Replay().IsCorrupted);
+        LogRecovery found = LogCorruptor.Reopen(segments.Disk, out _);
         Assert.Equal((2, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
-        Assert.False(segments.Replay().IsDamaged);
+        Assert.False(segments.Replay().IsCorrupted);
     }
 
     /// <summary>Only a recovering log may lack a segment without having a drop record for it.</summary>

@@ -31,7 +31,7 @@ public sealed class ScrubStepTests : IDisposable
     public void Corruption_is_reported_once_and_a_drop_of_its_entries_is_requested_then_and_at_the_end_of_each_pass()
     {
         _bench.Begin(100);
-        Harm.Garble(_bench.Disk, 40);
+        LogCorruptor.Garble(_bench.Disk, 40);
         Assert.Equal("0, damage 64, 0, 0, end 64", Pass());
         _bench.Log.DropBefore(64);
         Assert.Equal("0, 0, end 64", Pass());
@@ -44,7 +44,7 @@ public sealed class ScrubStepTests : IDisposable
     {
         _bench.Begin(10);
         _bench.Log.DropBefore(11);
-        Harm.Garble(_bench.Disk, 3);
+        LogCorruptor.Garble(_bench.Disk, 3);
         Assert.Equal(("damage 0, 0, end 0", "2"), (Pass(), _bench.Segments));
 
         // Once the corrupted segment is gone, a scrub drops no more segments.
@@ -56,7 +56,7 @@ public sealed class ScrubStepTests : IDisposable
     public void A_corrupted_segment_with_a_gap_must_be_dropped_together_with_the_repairs_so_far()
     {
         _bench.BeginWithFill(100, lost: 3, recovery: null);
-        Harm.Garble(_bench.Disk, 10);
+        LogCorruptor.Garble(_bench.Disk, 10);
         Assert.Equal((100, "1 2 3 4 5"), (_bench.Log.Scrub(4096).DropThrough, _bench.Segments));
     }
 
@@ -66,7 +66,7 @@ public sealed class ScrubStepTests : IDisposable
         _bench.BeginWithGap(100, lost: 3);
         _bench.Commit(new PersistBatch { HardState = new HardState(2, default) });
         _bench.Log.DropBefore(3);
-        Harm.Garble(_bench.Disk, 10);
+        LogCorruptor.Garble(_bench.Disk, 10);
         var journal = new DiskJournal(_bench.Disk);
         Assert.NotEmpty(_bench.Log.Scrub(4096).Damage);
         Assert.Empty(journal.Changes);

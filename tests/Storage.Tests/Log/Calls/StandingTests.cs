@@ -41,7 +41,7 @@ public sealed class StandingTests : IDisposable
     [InlineData(1, "MayBeFilledInMemory", 2, false, "Incomplete")]
     public void Peers_may_repair_a_gap_only_if_nothing_else_can_be_missing(long boot, string before, long nextBoot, bool hasFailed, string after)
     {
-        Damage(boot, before);
+        Corrupt(boot, before);
         if (hasFailed) new UnsyncedLossMarker(_bench.Disk, null).Write();
         _bench.Options = LogBench.MemoryFirst(nextBoot);
         bool isFillable = after != "Incomplete";
@@ -58,7 +58,7 @@ public sealed class StandingTests : IDisposable
     [InlineData(1, "WholeInMemory", 2, RecoveryReason.UnsyncedLost)]
     public void A_snapshot_compensates_for_corruption_only_if_the_log_was_complete_before(long boot, string before, long nextBoot, RecoveryReason expected)
     {
-        Damage(boot, before);
+        Corrupt(boot, before);
         _bench.Options = LogBench.MemoryFirst(nextBoot);
         Assert.Equal(expected, _bench.Open(snapshot: 5).Recovery);
     }
@@ -69,7 +69,7 @@ public sealed class StandingTests : IDisposable
         _bench.BeginWithGap(10, lost: 3);
         _bench.Open();
         Assert.Equal("Lost Life HardState", _bench.Notes());
-        Harm.Garble(_bench.Disk, 7);
+        LogCorruptor.Garble(_bench.Disk, 7);
         _bench.Open();
         Assert.Equal("Lost Lost Life HardState Life", _bench.Notes());
     }
@@ -136,7 +136,7 @@ public sealed class StandingTests : IDisposable
     {
         _bench.Begin(100);
         _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
-        Harm.Garble(_bench.Disk, 3);
+        LogCorruptor.Garble(_bench.Disk, 3);
         _bench.Open();
         LogHarness.Append(_bench.Log, 2, 3, 40);
         _bench.Log.DropBefore(40);
@@ -148,7 +148,7 @@ public sealed class StandingTests : IDisposable
     {
         _bench.Begin(10);
         _bench.Log.Finish();
-        Harm.Garble(_bench.Disk, 10);
+        LogCorruptor.Garble(_bench.Disk, 10);
         Assert.Equal((false, "Incomplete"), (_bench.Open().MayBeFilled, Durable()));
     }
 
@@ -156,11 +156,11 @@ public sealed class StandingTests : IDisposable
 
     private string Durable() => $"{_bench.Copy(isDurable: true).Standing}";
 
-    private void Damage(long boot, string standing)
+    private void Corrupt(long boot, string standing)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Begin(10);
         _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
-        Harm.Garble(_bench.Disk, 3);
+        LogCorruptor.Garble(_bench.Disk, 3);
     }
 }

@@ -41,12 +41,12 @@ public sealed class FormatPartsTests
     [InlineData(RecoveryReason.UnsyncedLost, 7, false, false, RecoveryReason.UnsyncedLost)]
     [InlineData(RecoveryReason.Damaged, 6, false, true, RecoveryReason.Damaged)]
     [InlineData(RecoveryReason.Superseded, 6, true, true, RecoveryReason.Superseded)]
-    public void The_next_incarnation_gets_the_most_severe_recovery_reason(RecoveryReason before, long bootId, bool isDamaged, bool hasFailed, RecoveryReason next)
+    public void The_next_incarnation_gets_the_most_severe_recovery_reason(RecoveryReason before, long bootId, bool isCorrupted, bool hasFailed, RecoveryReason next)
     {
         var options = new WriteAheadLogOptions { AcknowledgesUnsynced = true, BootId = 7 };
         var life = new LogIncarnation(bootId, before);
-        Assert.Equal(new LogIncarnation(7, next), life.Next(options, isDamaged, hasFailed));
-        Assert.Equal(new LogIncarnation(0, next), life.Next(options with { AcknowledgesUnsynced = false }, isDamaged, hasFailed));
+        Assert.Equal(new LogIncarnation(7, next), life.Next(options, isCorrupted, hasFailed));
+        Assert.Equal(new LogIncarnation(0, next), life.Next(options with { AcknowledgesUnsynced = false }, isCorrupted, hasFailed));
     }
 
     [Fact]

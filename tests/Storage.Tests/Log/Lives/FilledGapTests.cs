@@ -53,7 +53,7 @@ public sealed class FilledGapTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Peers_do_not_repair_a_gap_after_which_acknowledged_entries_are_missing(bool isLifeDamaged)
+    public void Peers_do_not_repair_a_gap_after_which_acknowledged_entries_are_missing(bool isIncarnationCorrupted)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, MemoryFirst(boot: 1)))
@@ -73,7 +73,7 @@ public sealed class FilledGapTests
         }
 
         LogHarness.LoseEverythingUnsynced(disk);
-        if (isLifeDamaged) disk.Poke(SegmentName.Of(1), end, [.. Enumerable.Repeat((byte)0xA7, 40)]);
+        if (isIncarnationCorrupted) disk.Poke(SegmentName.Of(1), end, [.. Enumerable.Repeat((byte)0xA7, 40)]);
         using WriteAheadLog again = Open(disk, MemoryFirst(boot: 2), out LogRecovery left, out _);
         Assert.Equal(RecoveryReason.Damaged, left.Recovery);
         Assert.Null(left.Behind);

@@ -19,8 +19,8 @@ public sealed class GuessedHeaderTests
         using var bench = new LogBench();
         bench.Begin(10);
         LogHarness.Append(bench.Log, 2, 11, 40);
-        (string file, long end, _) = Harm.Find(bench.Disk, 41);
-        Harm.Garble(bench.Disk, 11);
+        (string file, long end, _) = LogCorruptor.Find(bench.Disk, 41);
+        LogCorruptor.Garble(bench.Disk, 11);
         LoseHeader(bench);
         bench.Open();
 
@@ -47,7 +47,7 @@ public sealed class GuessedHeaderTests
         for (int start = 0; start < 2; start++)
         {
             bench.Log.Dispose();
-            Harm.LosePlaceOfCopy(bench.Disk, 0);
+            LogCorruptor.LosePlaceOfCopy(bench.Disk, 0);
             Assert.Equal(vote, bench.Open().HardState);
         }
     }
@@ -81,10 +81,10 @@ public sealed class GuessedHeaderTests
     {
         bench.Begin(40);
         bench.Commit(new PersistBatch { HardState = new HardState(3, new NodeId(2)) });
-        (string file, long offset, long length) = Harm.Find(bench.Disk, 40);
+        (string file, long offset, long length) = LogCorruptor.Find(bench.Disk, 40);
         bench.Log.Dispose();
         byte[] copy = bench.Disk.Peek(HardStateFile.Name);
-        Harm.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
+        LogCorruptor.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
         return (file, offset + length);
     }
 

@@ -40,7 +40,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     /// <summary>The predecessor of each entry when it was appended, which is the same at all times and on all nodes (L2).</summary>
     private readonly Dictionary<LogPosition, LogPosition> _precedes = [];
     private readonly List<SnapshotId> _snapshots = [];
-    private readonly HashSet<LogPosition> _damagedSnapshots = [];
+    private readonly HashSet<LogPosition> _corruptedSnapshots = [];
 
     /// <summary>The highest index of each term. A leader never reuses an index, even if entries are lost.</summary>
     private readonly Dictionary<long, long> _highest = [];
@@ -51,13 +51,13 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     private HardState _promised;
     private bool _acknowledgesUnsynced;
     private bool _isRecovering;
-    private bool _wasDamaged;
-    private bool _isCopyDamaged;
+    private bool _wasCorrupted;
+    private bool _isCopyCorrupted;
     private long _acknowledgedThrough;
     private long _boot = 1;
 
     /// <summary>The number of startups that found corrupted or missing data.</summary>
-    public int DamagedStarts { get; private set; }
+    public int CorruptedStartups { get; private set; }
 
     private LogPosition Last => _log.Count > 0 ? _log[^1] : _base;
 
@@ -70,7 +70,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         {
             LiveOn();
         }
-        catch (StorageDamagedException rejected) when (_isCopyDamaged && rejected.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
+        catch (StorageDamagedException rejected) when (_isCopyCorrupted && rejected.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
         {
             IsRejected = true;
         }
@@ -82,7 +82,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         {
             Live();
             EndLife();
-            if (!_disk.HasUnsynced && _random.Chance(0.5)) Damage();
+            if (!_disk.HasUnsynced && _random.Chance(0.5)) Corrupt();
         }
 
         Open().Dispose();
@@ -135,26 +135,26 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         _disk.PowerLoss(ref _random, Losses[_random.Next(Losses.Length)]);
     }
 
-    private void Damage()
+    private void Corrupt()
     {
         // A crash may have left the only segment under its temporary name.
         if (new SegmentFiles(_disk, LogHarness.Tiny).List().Count == 0) return;
-        if (_random.Chance(0.15)) Garble(HardStateFile.Name, HardStateFile.SlotBytes * _random.Next(2), HardStateFile.SlotBytes, ref _isCopyDamaged);
+        if (_random.Chance(0.15)) Garble(HardStateFile.Name, HardStateFile.SlotBytes * _random.Next(2), HardStateFile.SlotBytes, ref _isCopyCorrupted);
         if (_random.Chance(0.1))
         {
             List<long> segments = new SegmentFiles(_disk, LogHarness.Tiny).List();
-            Garble(SegmentName.Of(segments[(int)_random.Next(segments.Count)]), _random.Next(60), 30, ref _wasDamaged);
+            Garble(SegmentName.Of(segments[(int)_random.Next(segments.Count)]), _random.Next(60), 30, ref _wasCorrupted);
         }
 
         if (_snapshots.Count > 0 && _random.Chance(0.2))
         {
-            _damagedSnapshots.Add(_snapshots[^1].Last);
-            _wasDamaged = true;
+            _corruptedSnapshots.Add(_snapshots[^1].Last);
+            _wasCorrupted = true;
         }
 
         try
         {
-            for (long places = _random.Between(1, 2); places > 0; places--) _wasDamaged |= GappedLog.Damage(_disk, ref _random);
+            for (long places = _random.Between(1, 2); places > 0; places--) _wasCorrupted |= GappedLog.Corrupt(_disk, ref _random);
         }
         catch (StorageDamagedException)
         {
@@ -162,13 +162,13 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         }
     }
 
-    private void Garble(string file, long offset, int count, ref bool isDamaged)
+    private void Garble(string file, long offset, int count, ref bool isCorrupted)
     {
         if (!_disk.Exists(file)) return;
         byte[] garbage = new byte[count];
         for (int i = 0; i < count; i++) garbage[i] = (byte)_random.Next(256);
         _disk.Poke(file, offset, garbage);
-        isDamaged = _wasDamaged = true;
+        isCorrupted = _wasCorrupted = true;
     }
 
     private WriteAheadLog Open()
@@ -176,12 +176,12 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         _acknowledgesUnsynced = isMemoryFirst && _random.Chance(0.75);
         var options = LogHarness.Tiny with { AcknowledgesUnsynced = _acknowledgesUnsynced, BootId = _boot };
         var log = new WriteAheadLog(_disk, options);
-        NodeRecovery read = NodeRecovery.Read(log, new NamedSnapshots(_snapshots, _damagedSnapshots), new KeyValueStore(), new SessionOptions());
+        NodeRecovery read = NodeRecovery.Read(log, new NamedSnapshots(_snapshots, _corruptedSnapshots), new KeyValueStore(), new SessionOptions());
         read.Restore?.Dispose();
         LogRecovery found = read.Storage;
-        if (found.Recovery != RecoveryReason.None || found.Damage.Length > 0) DamagedStarts++;
+        if (found.Recovery != RecoveryReason.None || found.Damage.Length > 0) CorruptedStartups++;
         Assert.False(found.HardState.IsOlderThan(_promised), "no vote is forgotten (E1)");
-        Assert.True(_wasDamaged || found.Recovery != RecoveryReason.Damaged, found.Damage);
+        Assert.True(_wasCorrupted || found.Recovery != RecoveryReason.Damaged, found.Damage);
         foreach (IReadOnlyList<Entry> piece in found.Pieces ?? []) CheckOrder([.. piece.Select(entry => entry.Position)]);
         List<LogPosition> positions = [];
         for (long index = read.Log.FirstIndex; index <= read.Log.LastIndex; index++) positions.Add(read.Log[index].Position);
@@ -235,7 +235,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         _cutSinceSync.Clear();
         Acknowledge();
         _promised = _hardState;
-        if (!_isRecovering) _wasDamaged = _isCopyDamaged = false;
+        if (!_isRecovering) _wasCorrupted = _isCopyCorrupted = false;
     }
 
     private void Acknowledge()

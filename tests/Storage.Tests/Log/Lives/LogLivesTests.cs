@@ -12,16 +12,16 @@ public sealed class LogLivesTests
     [InlineData(true)]
     public void After_any_sequence_of_faults_a_log_opens_and_reports_what_it_lacks_unless_its_vote_is_lost(bool isMemoryFirst)
     {
-        int damaged = 0;
+        int corrupted = 0;
         int rejected = 0;
         for (ulong seed = 1; seed <= (ulong)Runs; seed++)
         {
             LogLives lives = Run(seed, isMemoryFirst);
-            damaged += lives.DamagedStarts;
+            corrupted += lives.CorruptedStartups;
             if (lives.IsRejected) rejected++;
         }
 
-        Assert.True(damaged > Runs, "damage happens");
+        Assert.True(corrupted > Runs, "damage happens");
         Assert.True(rejected < Runs / 10, "only logs whose votes are lost are refused");
     }
 

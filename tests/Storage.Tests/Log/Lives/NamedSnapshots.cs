@@ -8,22 +8,22 @@ namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>Fake snapshots that have no content, only a last position, and that are either readable or corrupted.</summary>
 /// <param name="snapshots">The snapshots, oldest first.</param>
-/// <param name="damaged">The last positions of the snapshots that cannot be read.</param>
-internal sealed class NamedSnapshots(List<SnapshotId> snapshots, HashSet<LogPosition> damaged) : ISnapshotStorage
+/// <param name="corrupted">The last positions of the snapshots that cannot be read.</param>
+internal sealed class NamedSnapshots(List<SnapshotId> snapshots, HashSet<LogPosition> corrupted) : ISnapshotStorage
 {
     private static InvalidOperationException Unused => new("a log's lives have no content of snapshots");
 
     public SnapshotId Open() => snapshots.Count > 0 ? snapshots[^1] : default;
 
     public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) =>
-        damaged.Contains(snapshot.Last) ? throw new StorageDamagedException($"{snapshot} cannot be read") : snapshot;
+        corrupted.Contains(snapshot.Last) ? throw new StorageDamagedException($"{snapshot} cannot be read") : snapshot;
 
     public SnapshotId OlderThan(SnapshotId snapshot) => snapshots.LastOrDefault(other => other.Last.Index < snapshot.Last.Index);
 
     public void SetAside(SnapshotId snapshot)
     {
         snapshots.Remove(snapshot);
-        damaged.Remove(snapshot.Last);
+        corrupted.Remove(snapshot.Last);
     }
 
     public void Remove(SnapshotId snapshot) => SetAside(snapshot);

@@ -15,7 +15,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>Tests a log with several corrupted regions, or with one over several startups.</summary>
-public sealed class SeveralDamagesTests
+public sealed class MultipleCorruptionTests
 {
     private static readonly WriteAheadLogOptions Long = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 

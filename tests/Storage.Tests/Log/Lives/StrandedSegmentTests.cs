@@ -56,7 +56,7 @@ public sealed class StrandedSegmentTests : IDisposable
     public void A_drop_record_after_an_incomplete_write_is_ignored()
     {
         using var log = new ScriptedSegments("1:1 1:5 | 1:6 drop=6=2 | 1:7? ~drop=8=3");
-        LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
+        LogRecovery found = LogCorruptor.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
         Assert.Equal((RecoveryReason.None, "1:6"), (found.Recovery, EntryText.Of([.. entries])));
     }
 

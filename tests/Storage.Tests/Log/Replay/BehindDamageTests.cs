@@ -12,7 +12,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>Data after a corrupted region is used only as far as it can be verified.</summary>
-public sealed class BehindDamageTests
+public sealed class AfterCorruptionTests
 {
     private static readonly HardState Voted = new(2, new NodeId(3));
 
@@ -27,15 +27,15 @@ public sealed class BehindDamageTests
     public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(long lost, long termBehind, long termOfSnapshot, bool isWhole)
     {
         using var disk = new SimulatedDisk();
-        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
         {
             LogHarness.Append(log, 1, 1, 5);
             LogHarness.Append(log, 2, 6, 1);
             LogHarness.Append(log, termBehind, 7, 4);
         }
 
-        Harm.Garble(disk, lost);
-        LogRecovery found = Harm.Reopen(disk, out _, new LogPosition(termOfSnapshot, 6));
+        LogCorruptor.Garble(disk, lost);
+        LogRecovery found = LogCorruptor.Reopen(disk, out _, new LogPosition(termOfSnapshot, 6));
         Assert.Equal(isWhole ? (RecoveryReason.None, 10L) : (RecoveryReason.Damaged, lost - 1), (found.Recovery, found.LastPosition.Index));
     }
 
@@ -44,10 +44,10 @@ public sealed class BehindDamageTests
     [InlineData(1)]
     public void A_vote_after_the_corruption_is_certain_without_the_hard_state_file(int place)
     {
-        using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
-        Harm.Garble(disk, 5);
-        Harm.LosePlaceOfCopy(disk, place);
-        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        using SimulatedDisk disk = VotingAfterEntryTen(LogCorruptor.OneSegment, entries: 20);
+        LogCorruptor.Garble(disk, 5);
+        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((Voted, RecoveryReason.Damaged, 4, false), (found.HardState, found.Recovery, entries.Count, found.MayBeFilled));
     }
 
@@ -57,9 +57,9 @@ public sealed class BehindDamageTests
     public void A_segment_header_after_the_corruption_makes_the_vote_certain_without_the_hard_state_file(int place)
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
-        Harm.Garble(disk, 15);
-        Harm.LosePlaceOfCopy(disk, place);
-        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        LogCorruptor.Garble(disk, 15);
+        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((Voted, RecoveryReason.Damaged, 14), (found.HardState, found.Recovery, entries.Count));
     }
 
@@ -68,11 +68,11 @@ public sealed class BehindDamageTests
     [InlineData(1)]
     public void Corruption_after_the_last_vote_and_in_the_hard_state_file_leaves_a_log_that_opens_only_for_reading(int place)
     {
-        using SimulatedDisk disk = VotingAfterEntryTen(Harm.OneSegment, entries: 20);
-        Harm.Garble(disk, 15);
-        Harm.LosePlaceOfCopy(disk, place);
-        Assert.Throws<StorageDamagedException>(() => Harm.Reopen(disk, out _));
-        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries, isForReading: true);
+        using SimulatedDisk disk = VotingAfterEntryTen(LogCorruptor.OneSegment, entries: 20);
+        LogCorruptor.Garble(disk, 15);
+        LogCorruptor.LosePlaceOfCopy(disk, place);
+        Assert.Throws<StorageDamagedException>(() => LogCorruptor.Reopen(disk, out _));
+        LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries, isForReading: true);
         Assert.Equal((RecoveryReason.Damaged, 14), (found.Recovery, entries.Count));
     }
 
@@ -105,7 +105,7 @@ public sealed class BehindDamageTests
     public void The_end_of_a_recovery_that_predates_the_corruption_discards_none_of_the_pieces_kept_for_peers()
     {
         using var disk = new SimulatedDisk();
-        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
         {
             LogHarness.Append(log, 1, 1, 20);
             log.Write(new PersistBatch { Ticket = 1, Recovery = RecoveryReason.UnsyncedLost });
@@ -114,8 +114,8 @@ public sealed class BehindDamageTests
             log.Sync();
         }
 
-        Harm.Garble(disk, 5);
-        LogRecovery found = Harm.Reopen(disk, out _);
+        LogCorruptor.Garble(disk, 5);
+        LogRecovery found = LogCorruptor.Reopen(disk, out _);
         Assert.Equal(RecoveryReason.Damaged, found.Recovery);
         Assert.Equal([(15L, 20L), (6L, 14L)], found.Pieces!.Select(piece => (piece[0].Index, piece[^1].Index)));
     }
@@ -158,9 +158,9 @@ public sealed class BehindDamageTests
     public void A_corrupted_log_needs_as_many_reads_as_an_intact_one()
     {
         using SimulatedDisk whole = VotingAfterEntryTen(LogHarness.Tiny, entries: 80);
-        using SimulatedDisk damaged = whole.Copy();
-        Harm.Garble(damaged, 50);
-        Assert.Equal(ReadsOfFirstSegment(whole), ReadsOfFirstSegment(damaged));
+        using SimulatedDisk corrupted = whole.Copy();
+        LogCorruptor.Garble(corrupted, 50);
+        Assert.Equal(ReadsOfFirstSegment(whole), ReadsOfFirstSegment(corrupted));
 
         static int ReadsOfFirstSegment(SimulatedDisk disk)
         {

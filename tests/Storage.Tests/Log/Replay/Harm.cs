@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>Corrupts chosen positions of a closed log.</summary>
-internal static class Harm
+internal static class LogCorruptor
 {
     public static readonly WriteAheadLogOptions OneSegment = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 

@@ -20,7 +20,7 @@ public sealed class ReopeningTests
             log.Sync();
         }
 
-        Assert.Equal(7, Harm.Reopen(disk, out _).Committed);
+        Assert.Equal(7, LogCorruptor.Reopen(disk, out _).Committed);
     }
 
     [Theory]

@@ -9,7 +9,7 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>Tests what a replay reports about unreadable regions. For the scripts, see <see cref="ScriptedSegments"/>.</summary>
-public sealed class ReplayedDamageTests
+public sealed class ReplayedCorruptionTests
 {
     private const string UpToBorder = "1:1 1:2 1:3 1:4 1:5 1:6 1:7 1:8 1:9 1:10";
 
@@ -42,7 +42,7 @@ public sealed class ReplayedDamageTests
         using var log = new ScriptedSegments("1:1 term=2 |? 2:2");
         LogReplay replay = log.Replay();
         Assert.Equal(log.Headers[1] with { IsRecycled = true }, Assert.Single(replay.Headers));
-        Assert.Equal(("1:1 2:2", false, 0), (EntryText.Of(replay.Entries), replay.IsDamaged, replay.LostHeaders.Count));
+        Assert.Equal(("1:1 2:2", false, 0), (EntryText.Of(replay.Entries), replay.IsCorrupted, replay.LostHeaders.Count));
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class ReplayedDamageTests
         SegmentHeader guess = Assert.Single(replay.LostHeaders);
         Assert.Equal((2L, log.End.Packed, log.Headers[1].PreviousChecksum), (guess.Sequence, guess.GuessedAt, guess.PreviousChecksum));
         Assert.Equal([log.Headers[0], guess], replay.Segments.Select(segment => segment.Header));
-        Assert.Equal((true, isVoteCertain, 0), (replay.IsDamaged, replay.IsHardStateCertain, replay.Headers.Count));
+        Assert.Equal((true, isVoteCertain, 0), (replay.IsCorrupted, replay.IsHardStateCertain, replay.Headers.Count));
     }
 
     /// <summary>Otherwise nothing is recorded, and the first startup that begins with the second segment finds the entries after a gap.</summary>
@@ -77,7 +77,7 @@ public sealed class ReplayedDamageTests
     public void Truncated_entries_do_not_reappear_if_the_truncate_record_is_lost_in_a_dropped_segment_that_still_exists(string script)
     {
         using var log = new ScriptedSegments(script);
-        LogRecovery found = Harm.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
+        LogRecovery found = LogCorruptor.Reopen(log.Disk, out List<Entry> entries, isForReading: true);
         Assert.Equal((RecoveryReason.None, 0), (found.Recovery, entries.Count));
     }
 
@@ -119,7 +119,7 @@ public sealed class ReplayedDamageTests
         using var log = new ScriptedSegments("1:1 term=2 |! 1:2 @");
         LogReplay replay = log.Replay();
         Assert.Equal((2L, false), (replay.HardState.Term, replay.IsHardStateCertain));
-        Assert.EndsWith("(the segment header had to be rebuilt)", Assert.Single(replay.Damages), StringComparison.Ordinal);
+        Assert.EndsWith("(the segment header had to be rebuilt)", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class ReplayedDamageTests
         if (isCut) log.CutFile(log.Places[1].Address);
         LogReplay replay = log.Replay(reach: log.End);
         Assert.Equal((true, false, log.Places[1].Address, 0L, 0), (replay.IsTailLost, replay.IsWhole, replay.End, replay.TornBytes, replay.Lost.Count));
-        Assert.Contains("durable up to offset 608", Assert.Single(replay.Damages), StringComparison.Ordinal);
+        Assert.Contains("durable up to offset 608", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -169,7 +169,7 @@ public sealed class ReplayedDamageTests
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay(reach: LogAddress.At(1, 560), isReachInDoubt: isReachInDoubt);
-        Assert.Equal((isLost, isLost, "1:1"), (replay.IsTailLost, replay.IsDamaged, EntryText.Of(replay.Entries)));
+        Assert.Equal((isLost, isLost, "1:1"), (replay.IsTailLost, replay.IsCorrupted, EntryText.Of(replay.Entries)));
     }
 
     [Fact]
@@ -194,6 +194,6 @@ public sealed class ReplayedDamageTests
         LogReplay replay = log.Replay();
         Assert.Equal(log.Places[10], Assert.Single(replay.Lost));
         Assert.Equal((UpToBorder, log.End, log.Chain, 0), (EntryText.Of(replay.Entries), replay.End, replay.Chain, replay.Repairs.Count));
-        Assert.EndsWith($"{range} cannot be read (the record is intact except for one bit)", Assert.Single(replay.Damages), StringComparison.Ordinal);
+        Assert.EndsWith($"{range} cannot be read (the record is intact except for one bit)", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }
 }

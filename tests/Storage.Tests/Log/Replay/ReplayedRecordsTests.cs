@@ -93,7 +93,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 |! 1:2 @ well", "1:1 1:2", false)]
     [InlineData("1:1 |! 1:2 well @", "1:1 1:2", true)]
     [InlineData("|? 1:1 well", "1:1", true)]
-    public void An_incarnation_record_applies_only_to_corruption_that_was_marked_before_it(string script, string entries, bool isDamaged) => Check(script, entries, isDamaged);
+    public void An_incarnation_record_applies_only_to_corruption_that_was_marked_before_it(string script, string entries, bool isCorrupted) => Check(script, entries, isCorrupted);
 
     [Theory]
     [InlineData("1:1 1:2 cut=1 damaged", "| 1:1 1:2")]
@@ -102,7 +102,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2 cut=1 damaged well", "")]
     [InlineData("1:1 1:2 cut=1 unsynced", "")]
     public void A_log_that_was_emptied_for_a_lost_snapshot_keeps_its_entries_for_peers_until_its_recovery_ends(string script, string entries) =>
-        Check(script, entries, isDamaged: false);
+        Check(script, entries, isCorrupted: false);
 
     [Theory]
     [InlineData("1:1 term=1? 1:2", "1:1 1:2")]
@@ -112,7 +112,7 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1? 1:2", "| 1:2")]
     [InlineData("1:1 1:2? 1:3 | 1:4 drop=4=2 term=1! @ 2:5", "1:4 2:5")]
     public void Entries_are_joined_across_a_lost_region_within_one_term_or_if_the_writer_knew_of_the_loss(string script, string entries) =>
-        Check(script, entries, isDamaged: true);
+        Check(script, entries, isCorrupted: true);
 
     [Theory]
     [InlineData("1:1 1:2? 1:3 | 1:4 drop=4=2", "1:4", 0)]
@@ -120,12 +120,12 @@ public sealed class ReplayedRecordsTests
     [InlineData("|? 1:1 | 1:2 drop=2=2", "1:2", 0)]
     [InlineData("1:1 | 1:2? 1:3 drop=2=2", "| 1:3", 1)]
     [InlineData("1:1 1:2? 1:3 | 1:4? 1:5 drop=4=2", "| 1:5", 1)]
-    public void Corruption_is_forgotten_when_its_segments_are_dropped(string script, string entries, int damages)
+    public void Corruption_is_forgotten_when_its_segments_are_dropped(string script, string entries, int corruptions)
     {
-        Check(script, entries, damages > 0);
+        Check(script, entries, corruptions > 0);
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
-        Assert.Equal((damages, damages, 0), (replay.Damages.Count, replay.Lost.Count, replay.LostHeaders.Count));
+        Assert.Equal((corruptions, corruptions, 0), (replay.Corruptions.Count, replay.Lost.Count, replay.LostHeaders.Count));
     }
 
     [Theory]
@@ -141,10 +141,10 @@ public sealed class ReplayedRecordsTests
         Assert.Equal((firstToKeep, lastToLeave), (gaps.FirstToKeep(3), gaps.LastToRemove(1)));
     }
 
-    private static void Check(string script, string entries, bool isDamaged)
+    private static void Check(string script, string entries, bool isCorrupted)
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
-        Assert.Equal((entries, isDamaged, isDamaged), (EntryText.Of(replay.Entries, replay.Pieces), replay.IsDamaged, replay.Damages.Count > 0));
+        Assert.Equal((entries, isCorrupted, isCorrupted), (EntryText.Of(replay.Entries, replay.Pieces), replay.IsCorrupted, replay.Corruptions.Count > 0));
     }
 }

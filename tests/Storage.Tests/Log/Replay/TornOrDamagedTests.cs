@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>Tests the last record of a log, which may have been acknowledged although nothing shows that it was synced (D5).</summary>
-public sealed class TornOrDamagedTests
+public sealed class TornOrCorruptedTests
 {
     [Theory]
     [InlineData(40)]
@@ -21,12 +21,12 @@ public sealed class TornOrDamagedTests
     {
         Entry last = StorageUnderTest.MakeEntry(1, 4, payloadBytes);
         using SimulatedDisk disk = EndingWith(last);
-        (string file, long offset, long length) = Harm.Find(disk, 4);
+        (string file, long offset, long length) = LogCorruptor.Find(disk, 4);
         for (long at = 0; at < length; at += at < RecordHeader.Bytes ? 1 : 37)
         {
             using SimulatedDisk copy = disk.Copy();
             copy.FlipBit(file, offset + at, (int)(at % 8));
-            LogRecovery found = Harm.Reopen(copy, out List<Entry> entries);
+            LogRecovery found = LogCorruptor.Reopen(copy, out List<Entry> entries);
             Assert.Equal((at, 4, 1, 0L, RecoveryReason.None), (at, entries.Count, found.Repairs, found.TornBytes, found.Recovery));
             Assert.True(StorageUnderTest.Same(last, entries[^1]));
         }
@@ -38,9 +38,9 @@ public sealed class TornOrDamagedTests
         byte[] payload = new byte[700];
         payload[600] = 1;
         using SimulatedDisk disk = EndingWith(new Entry(new LogPosition(1, 4), EntryKind.Command, payload));
-        (string file, long offset, _) = Harm.Find(disk, 4);
+        (string file, long offset, _) = LogCorruptor.Find(disk, 4);
         disk.FlipBit(file, offset + RecordHeader.Bytes + 600, 0);
-        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((3, 0, RecoveryReason.None), (entries.Count, found.Repairs, found.Recovery));
         Assert.True(found.TornBytes > 0);
     }
@@ -53,13 +53,13 @@ public sealed class TornOrDamagedTests
     public void Torn_bytes_are_counted_up_to_the_last_byte_of_the_file(int fromEnd)
     {
         using SimulatedDisk disk = EndingWith(StorageUnderTest.MakeEntry(1, 4, 40));
-        (string file, long offset, long length) = Harm.Find(disk, 4);
+        (string file, long offset, long length) = LogCorruptor.Find(disk, 4);
         int at = disk.Peek(file).Length - fromEnd;
         disk.Poke(file, at, [0xA7]);
         long wordEnd = (at / 8 * 8) + 8;
-        Assert.Equal(wordEnd - offset - length, Harm.Reopen(disk, out List<Entry> entries).TornBytes);
+        Assert.Equal(wordEnd - offset - length, LogCorruptor.Reopen(disk, out List<Entry> entries).TornBytes);
         Assert.Equal(4, entries.Count);
-        Assert.Equal(0, Harm.Reopen(disk, out _).TornBytes);
+        Assert.Equal(0, LogCorruptor.Reopen(disk, out _).TornBytes);
     }
 
     [Theory]
@@ -68,8 +68,8 @@ public sealed class TornOrDamagedTests
     public void A_torn_record_is_counted_in_a_new_file_and_in_a_recycled_one(bool isRecycled)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
-        Harm.Garble(disk, last);
-        LogRecovery found = Harm.Reopen(disk, out _);
+        LogCorruptor.Garble(disk, last);
+        LogRecovery found = LogCorruptor.Reopen(disk, out _);
         Assert.Equal((last - 1, RecoveryReason.None), (found.LastPosition.Index, found.Recovery));
         Assert.True(found.TornBytes > 0);
     }
@@ -83,10 +83,10 @@ public sealed class TornOrDamagedTests
     public void A_record_that_looks_torn_is_not_discarded_if_a_hard_state_slot_is_also_lost(bool isRecycled, int place)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
-        Harm.Garble(disk, last);
-        Harm.LosePlaceOfCopy(disk, place);
-        Assert.Throws<StorageDamagedException>(() => Harm.Reopen(disk, out _));
-        Assert.Equal(RecoveryReason.Damaged, Harm.Reopen(disk, out _, isForReading: true).Recovery);
+        LogCorruptor.Garble(disk, last);
+        LogCorruptor.LosePlaceOfCopy(disk, place);
+        Assert.Throws<StorageDamagedException>(() => LogCorruptor.Reopen(disk, out _));
+        Assert.Equal(RecoveryReason.Damaged, LogCorruptor.Reopen(disk, out _, isForReading: true).Recovery);
     }
 
     [Theory]
@@ -95,19 +95,19 @@ public sealed class TornOrDamagedTests
     public void Old_content_of_a_recycled_file_is_not_counted_as_torn_even_if_a_hard_state_slot_is_lost(int place)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled: true, out long last);
-        Harm.LosePlaceOfCopy(disk, place);
-        LogRecovery found = Harm.Reopen(disk, out _);
+        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogRecovery found = LogCorruptor.Reopen(disk, out _);
         Assert.Equal((last, 0L, RecoveryReason.Damaged), (found.LastPosition.Index, found.TornBytes, found.Recovery));
     }
 
     [Theory]
     [InlineData("1:1 1:2? ~1:3", false)]
     [InlineData("1:1 1:2? 1:3", true)]
-    public void An_intact_record_after_a_bad_one_proves_corruption_only_if_there_was_a_sync_between_them(string script, bool isDamaged)
+    public void An_intact_record_after_a_bad_one_proves_corruption_only_if_there_was_a_sync_between_them(string script, bool isCorrupted)
     {
         using var segments = new ScriptedSegments(script);
         LogReplay replay = segments.Replay();
-        Assert.Equal(("1:1", isDamaged, !isDamaged), (EntryText.Of(replay.Entries), replay.IsDamaged, replay.TornBytes > 0));
+        Assert.Equal(("1:1", isCorrupted, !isCorrupted), (EntryText.Of(replay.Entries), replay.IsCorrupted, replay.TornBytes > 0));
     }
 
     /// <summary>The record's sectors of zeros look like a torn write, but a segment that has a successor was synced (D8).</summary>
@@ -125,7 +125,7 @@ public sealed class TornOrDamagedTests
 
         disk.FlipBit(SegmentName.Of(1), SegmentHeader.Bytes + RecordHeader.Bytes, 0);
         disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes + RecordHeader.Bytes]);
-        LogRecovery found = Harm.Reopen(disk, out List<Entry> entries);
+        LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((1, RecoveryReason.Damaged), (found.Repairs, found.Recovery));
         Assert.True(StorageUnderTest.Same(zeros, Assert.Single(entries)));
     }
@@ -133,7 +133,7 @@ public sealed class TornOrDamagedTests
     private static SimulatedDisk EndingWith(Entry last)
     {
         var disk = new SimulatedDisk();
-        using (WriteAheadLog log = LogHarness.Open(disk, Harm.OneSegment))
+        using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
         {
             LogHarness.Append(log, 1, 1, 3);
             log.Write(LogHarness.Batch(last));

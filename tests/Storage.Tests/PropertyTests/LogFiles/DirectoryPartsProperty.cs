@@ -187,8 +187,8 @@ internal sealed class DirectoryPartsProperty : IDisposable
     private void JudgeInspection()
     {
         LogInspection found = LogInspection.Read(_disk);
-        bool isDamaged = IsRejected(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
-        if (isDamaged != found.Damage.Length > 0 || found.Repairable > 0)
+        bool isCorrupted = IsRejected(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
+        if (isCorrupted != found.Damage.Length > 0 || found.Repairable > 0)
             throw Broken($"is inspected with {found.Repairable} repairs and \"{found.Damage}\"");
     }
 

@@ -81,7 +81,7 @@ internal sealed class IdentityProperty : IDisposable
     private void Live()
     {
         _faults.Chance = 0;
-        if (_disk.Exists(File) && _random.Chance(0.3)) Harm();
+        if (_disk.Exists(File) && _random.Chance(0.3)) InjectFault();
         _faults.Chance = _random.Next(2) * 0.1;
         byte[][] copies = ReadCopies();
         bool hasLog = _random.Chance(copies.Length > 0 ? 0.85 : 0.1), isOwn = _random.Chance(0.95);
@@ -187,7 +187,7 @@ internal sealed class IdentityProperty : IDisposable
             copy.AsSpan().StartsWith("DENGIID2"u8) && U32(copy, LengthAt) <= DirectoryOwner.ClusterBytesMax && Sealed([.. copy]).AsSpan().SequenceEqual(copy))];
     }
 
-    private void Harm()
+    private void InjectFault()
     {
         int at = (int)_random.Next(2) * CopyBytes;
         byte[] copy = new byte[CopyBytes];

@@ -161,10 +161,10 @@ internal sealed class VoteCopyProperty : IDisposable
             if (VoteCopy.Read(after) != due || _cost != (2, 2)) throw Broken($"is opened by {_cost} writes and syncs, and does not say {due} durably");
         }
 
-        WriteAndMend(due);
+        WriteAndRepair(due);
     }
 
-    private void WriteAndMend(VoteCopy due)
+    private void WriteAndRepair(VoteCopy due)
     {
         bool isUnsynced = false, isRejected = false;
         for (int step = 0; step < 16; step++)
@@ -172,7 +172,7 @@ internal sealed class VoteCopyProperty : IDisposable
             long roll = _random.Next(8);
             (int Writes, int Syncs) price = (0, isUnsynced ? 1 : 0);
             bool isHarmed = roll == 7 && !isUnsynced && !isRejected;
-            if (isHarmed) Harm(due);
+            if (isHarmed) InjectFault(due);
             _cost = default;
             if (roll < 5)
             {
@@ -223,7 +223,7 @@ internal sealed class VoteCopyProperty : IDisposable
     }
 
     /// <summary>Simulates a flaw in any half, a write that also landed in the other slot, or a lost write.</summary>
-    private void Harm(VoteCopy due)
+    private void InjectFault(VoteCopy due)
     {
         byte[] bytes = _disk.Peek(VoteCopy.File);
         int newest = BitConverter.ToInt64(bytes, 8) > BitConverter.ToInt64(bytes, PlaceBytes + 8) ? 0 : PlaceBytes;

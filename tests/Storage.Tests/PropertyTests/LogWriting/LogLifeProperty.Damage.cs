@@ -10,13 +10,13 @@ namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 internal sealed partial class LogLifeProperty
 {
     /// <summary>The records that were corrupted while the log was running, and that it has not repaired.</summary>
-    private readonly List<RottenPlace> _rotten = [];
+    private readonly List<CorruptedRegion> _corruptedRegions = [];
 
     /// <summary>The record that a startup has marked as lost, and the journal's record count at that time.</summary>
     private JournalRecord? _scar;
     private int _scarredAt;
 
-    private enum HarmKind
+    private enum CorruptionKind
     {
         None,
 
@@ -35,23 +35,23 @@ internal sealed partial class LogLifeProperty
     private bool HasScarOverCutEntries => HasScar && _scar is { Role: JournalRole.Entry } lost
         && _journal.From(0).Any(record => record.Segment >= State.FirstSegment && record.Address < lost.Address && record.After.Last >= lost.Index);
 
-    private bool IsRotting => _rotten.Exists(place => place.Record.Segment >= State.FirstSegment);
+    private bool IsRotting => _corruptedRegions.Exists(place => place.Record.Segment >= State.FirstSegment);
 
     private JournalRecord? FindHealing() => HasScar ? _journal.From(_scarredAt).FirstOrDefault(record => record.EndsRecovery) : null;
 
-    private void HarmAndStart()
+    private void CorruptAndStart()
     {
         if (HasScar || _isLarge) return;
         _faults.Chance = 0;
         Sync();
         _faults.Chance = _faultChance;
         if (_watch.HasLeftover || _watch.IsCopyInDoubt) return;
-        Harm harm = _random.Chance(0.2) ? DrawLostEnd() : DrawLostRecord();
-        if (harm.Place is not { } place) return;
+        Corruption corruption = _random.Chance(0.2) ? DrawLostEnd() : DrawLostRecord();
+        if (corruption.Place is not { } place) return;
         Stop(_random.Chance(0.2) ? PowerLossPolicy.KeepEverything : null);
         _machine.IsThere |= _random.Chance(0.1);
         LogState state = State;
-        if (harm.Kind == HarmKind.End)
+        if (corruption.Kind == CorruptionKind.End)
         {
             while (_journal.Last.Address >= place.Address)
             {
@@ -66,23 +66,23 @@ internal sealed partial class LogLifeProperty
         {
             Spoil(place);
             (_scar, _scarredAt) = (place, _journal.Count);
-            if (harm.Kind == HarmKind.Gap)
+            if (corruption.Kind == CorruptionKind.Gap)
                 _journal.Last.After = state with { Entries = state.Before(place.Index), Gap = state.Entries[(int)(place.Index - state.First)..] };
         }
 
         if (_random.Chance(0.2) && LogInspection.Read(_disk).Damage.Length == 0) throw Broken($"has lost {place}, and an inspection finds no damage");
-        Start(harm);
+        Start(corruption);
     }
 
-    private Harm DrawLostEnd()
+    private Corruption DrawLostEnd()
     {
         int first = _journal.Count;
         for (long left = _random.Between(1, 4); left > 0 && _journal[first - 1].Role is not (JournalRole.Header or JournalRole.Drop); left--) first--;
-        return first == _journal.Count ? default : new Harm(HarmKind.End, _journal[first]);
+        return first == _journal.Count ? default : new Corruption(CorruptionKind.End, _journal[first]);
     }
 
     /// <summary>Picks an entry or a vote that is followed by an entry, and by nothing that truncates the log or records other corruption.</summary>
-    private Harm DrawLostRecord()
+    private Corruption DrawLostRecord()
     {
         List<JournalRecord> choices = [];
         JournalRecord? next = null;
@@ -101,9 +101,9 @@ internal sealed partial class LogLifeProperty
 
         if (choices.Count == 0) return default;
         JournalRecord place = choices[(int)_random.Next(choices.Count)];
-        if (place.Role == JournalRole.Vote || place.Index < State.First) return new Harm(HarmKind.Needless, place);
-        if (_random.Chance(0.8)) return new Harm(HarmKind.Gap, place);
-        return new Harm(HarmKind.Needless, place, State.Entries[_random.Between(place.Index + 1, State.Last) - State.First].Entry.Position);
+        if (place.Role == JournalRole.Vote || place.Index < State.First) return new Corruption(CorruptionKind.Needless, place);
+        if (_random.Chance(0.8)) return new Corruption(CorruptionKind.Gap, place);
+        return new Corruption(CorruptionKind.Needless, place, State.Entries[_random.Between(place.Index + 1, State.Last) - State.First].Entry.Position);
     }
 
     /// <summary>Flips two bits, which the checksum distinguishes from one repairable bit.</summary>
@@ -125,18 +125,18 @@ internal sealed partial class LogLifeProperty
         }
     }
 
-    private void Rot()
+    private void CorruptRecord()
     {
         List<JournalRecord> durable = [.. _journal.From(0).Take(_vouched).Where(record => record.Segment >= State.FirstSegment && record != _scar)];
         for (long left = _random.Next(4); left > 0 && durable.Count > 0; left--)
         {
             JournalRecord record = durable[(int)_random.Next(durable.Count)];
-            if (_rotten.Exists(place => place.Record == record)) continue;
+            if (_corruptedRegions.Exists(place => place.Record == record)) continue;
             bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MendBytesMax || _random.Chance(0.4));
             if (isLost && _random.Chance(0.2)) Unchain(record);
             else if (isLost) Spoil(record);
             else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));
-            _rotten.Add(new RottenPlace(record, isLost));
+            _corruptedRegions.Add(new CorruptedRegion(record, isLost));
         }
 
         ScrubOnePass();
@@ -161,33 +161,33 @@ internal sealed partial class LogLifeProperty
         }
 
         if (cacheDrops < closed) throw Broken("scrubs a closed segment in the memory of the system, not on the device");
-        if (isAtEase && _rotten.Find(place => place.Record.Segment >= State.FirstSegment && !IsTold(place.Record.Segment)) is { } missed)
+        if (isAtEase && _corruptedRegions.Find(place => place.Record.Segment >= State.FirstSegment && !IsTold(place.Record.Segment)) is { } missed)
             throw Broken($"has scrubbed everything, and has missed the damage in {missed.Record}");
     }
 
-    private bool IsTold(long segment) => _rotten.Exists(place => place.IsTold && place.Record.Segment == segment);
+    private bool IsTold(long segment) => _corruptedRegions.Exists(place => place.IsTold && place.Record.Segment == segment);
 
     private void JudgeScrubStep(ScrubStep step)
     {
-        List<RottenPlace> mended = _rotten.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
-        _rotten.RemoveAll(mended.Contains);
+        List<CorruptedRegion> repaired = _corruptedRegions.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
+        _corruptedRegions.RemoveAll(repaired.Contains);
 
         // A rejected repair may have reached the disk anyway, and is not synced.
-        _isOver |= !IsAtEase && mended.Count > Seen.Overwrites;
+        _isOver |= !IsAtEase && repaired.Count > Seen.Overwrites;
         if (step.Damage.Length > 0)
         {
-            RottenPlace? lost = _rotten.Find(place => place.IsLost && step.Damage.StartsWith(place.Record.File, StringComparison.Ordinal));
+            CorruptedRegion? lost = _corruptedRegions.Find(place => place.IsLost && step.Damage.StartsWith(place.Record.File, StringComparison.Ordinal));
             if (lost is null || IsTold(lost.Record.Segment)) throw Broken($"tells of damage that there is not, or again: {step.Damage}");
             lost.IsTold = true;
         }
 
         if (!IsAtEase) return;
         int told = step.Repaired.Length == 0 ? 0 : step.Repaired.Split("; ").Length;
-        if (told != Seen.Overwrites || told < mended.Count) throw Broken($"has put {mended.Count} places right, and tells of \"{step.Repaired}\"");
+        if (told != Seen.Overwrites || told < repaired.Count) throw Broken($"has put {repaired.Count} places right, and tells of \"{step.Repaired}\"");
         if (_mayKeepMore) return;
         if (_journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop) is { } drop && drop.Term == drop.Before.FirstSegment)
             throw Broken($"writes {drop} for its scrub, which gives up nothing");
-        long last = _rotten.Where(place => place.IsTold).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
+        long last = _corruptedRegions.Where(place => place.IsTold).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
         if (HasTie && _tie.From <= last && _tie.Through != NotClosed) last = Math.Max(last, _tie.Through);
         long highest = State.Entries.LastOrDefault(entry => entry.Segment <= last)?.Index ?? 0;
         bool mayStay = last < _journal.Last.Segment && (highest > 0 || (HasTie && _tie.From <= last && _tie.Through == NotClosed));
@@ -214,9 +214,9 @@ internal sealed partial class LogLifeProperty
     /// <param name="Kind">The effect of the corruption on the log.</param>
     /// <param name="Place">The first record that is lost.</param>
     /// <param name="Snapshot">The last position of a snapshot that covers the lost entry, or null if there is none.</param>
-    private readonly record struct Harm(HarmKind Kind, JournalRecord? Place, LogPosition? Snapshot = null);
+    private readonly record struct Corruption(CorruptionKind Kind, JournalRecord? Place, LogPosition? Snapshot = null);
 
-    private sealed class RottenPlace(JournalRecord record, bool isLost)
+    private sealed class CorruptedRegion(JournalRecord record, bool isLost)
     {
         public JournalRecord Record => record;
 

@@ -59,8 +59,8 @@ internal sealed partial class LogLifeProperty
         _options = _options with { BootId = _bootId, MachineNote = _machine, Owner = new NodeIdentity(7), Life = _options.Life + 1 };
     }
 
-    /// <param name="harm">The corruption that was injected since the log was last open.</param>
-    private void Start(Harm harm)
+    /// <param name="corruption">The corruption that was injected since the log was last open.</param>
+    private void Start(Corruption corruption)
     {
         DrawOptions();
         _term++;
@@ -68,15 +68,15 @@ internal sealed partial class LogLifeProperty
         LogState before = State;
         VoteCopy? copy = VoteCopy.Read(_disk);
         bool mayHaveLost = before.BootId != 0 && (before.BootId != _bootId || _machine.IsThere || _disk.Exists(WatchedLogDisk.Note));
-        bool isDamaged = harm.Kind != HarmKind.None || (HasScar && FindHealing() is null);
-        bool lacks = isDamaged && !(harm.Kind == HarmKind.Needless && before.Recovery == RecoveryReason.None);
-        bool isNew = _journal.Count <= 1 && harm.Kind == HarmKind.None;
+        bool isCorrupted = corruption.Kind != CorruptionKind.None || (HasScar && FindHealing() is null);
+        bool lacks = isCorrupted && !(corruption.Kind == CorruptionKind.Needless && before.Recovery == RecoveryReason.None);
+        bool isNew = _journal.Count <= 1 && corruption.Kind == CorruptionKind.None;
         _mayKeepMore = HasScarOverCutEntries;
-        LogPosition snapshot = harm.Snapshot ?? new LogPosition(0, before.RestsBefore - 1);
+        LogPosition snapshot = corruption.Snapshot ?? new LogPosition(0, before.RestsBefore - 1);
         List<Entry> entries = [];
         LogRecovery found = default;
         _log = new WriteAheadLog(_watch, _options);
-        _faults.Chance = harm.Kind == HarmKind.None ? _faultChance / 2 : 0;
+        _faults.Chance = corruption.Kind == CorruptionKind.None ? _faultChance / 2 : 0;
         if (Call(() => found = _log.Open(entries.Add, snapshot)) != Outcome.Done) return;
         (_watch.IsRunning, _faults.Chance) = (true, _faultChance);
         Vouch();
@@ -85,16 +85,16 @@ internal sealed partial class LogLifeProperty
             : before.Recovery == RecoveryReason.None && mayHaveLost ? RecoveryReason.UnsyncedLost
             : before.Recovery;
         if (_hasLost && found.Recovery == RecoveryReason.None) throw Broken("has lost what was acknowledged, and does not say so (Y1)");
-        if ((found.Recovery, State.Recovery, found.Damage.Length > 0, found.IsNew) != (reason, reason, isDamaged, isNew))
-            throw Broken($"starts with {found}; it is to be {(isNew ? "new" : "old")}, {(isDamaged ? "damaged" : "sound")}, with recovery {reason}");
+        if ((found.Recovery, State.Recovery, found.Damage.Length > 0, found.IsNew) != (reason, reason, isCorrupted, isNew))
+            throw Broken($"starts with {found}; it is to be {(isNew ? "new" : "old")}, {(isCorrupted ? "damaged" : "sound")}, with recovery {reason}");
         JudgeContent(found, entries);
-        if (copy is { } said) JudgeBeliefInCopy(found, said, before, isDamaged, mayHaveLost);
-        JudgeStartWrites(before, harm, isDamaged);
+        if (copy is { } said) JudgeBeliefInCopy(found, said, before, isCorrupted, mayHaveLost);
+        JudgeStartWrites(before, corruption, isCorrupted);
         (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
         _standing = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
         if (_before.Count > 0) JudgeCopy();
         long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
-        _tie = HasScar ? (_scar!.Segment, closedIn) : harm.Kind == HarmKind.End ? (harm.Place!.Segment, closedIn) : default;
+        _tie = HasScar ? (_scar!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;
     }
 
     private void JudgeContent(LogRecovery found, List<Entry> entries)
@@ -109,24 +109,24 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
-    private void JudgeBeliefInCopy(LogRecovery found, VoteCopy said, LogState before, bool isDamaged, bool mayHaveLost)
+    private void JudgeBeliefInCopy(LogRecovery found, VoteCopy said, LogState before, bool isCorrupted, bool mayHaveLost)
     {
-        long committed = isDamaged || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
+        long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
         bool isInMemory = said.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
         bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : said.Standing != VoteCopy.Incomplete;
         if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))
             throw Broken($"has {said}, and starts with {found}");
     }
 
-    private void JudgeStartWrites(LogState before, Harm harm, bool isDamaged)
+    private void JudgeStartWrites(LogState before, Corruption corruption, bool isCorrupted)
     {
         bool isNews = (before.BootId, before.Recovery) != (State.BootId, State.Recovery);
         if (State.BootId != (_options.AcknowledgesUnsynced ? _bootId : 0)) throw Broken("does not write down how the node lives");
-        if (!isDamaged && _journal.From(_before.Count).Any(record => record.Role != JournalRole.Header && !(isNews && record.Role == JournalRole.Life)))
+        if (!isCorrupted && _journal.From(_before.Count).Any(record => record.Role != JournalRole.Header && !(isNews && record.Role == JournalRole.Life)))
             throw Broken("writes more at a start than what is new");
-        JournalRecord? vote = _journal.From(0).LastOrDefault(record => record != harm.Place && record.Role is JournalRole.Header or JournalRole.Vote);
-        if (vote?.Address < harm.Place?.Address) throw Broken($"does not say its vote again behind {harm.Place}, which is lost (E1)");
-        if (harm.Kind != HarmKind.None && State.Gap is not null && VoteCopy.Read(_disk)?.Standing == VoteCopy.Incomplete)
+        JournalRecord? vote = _journal.From(0).LastOrDefault(record => record != corruption.Place && record.Role is JournalRole.Header or JournalRole.Vote);
+        if (vote?.Address < corruption.Place?.Address) throw Broken($"does not say its vote again behind {corruption.Place}, which is lost (E1)");
+        if (corruption.Kind != CorruptionKind.None && State.Gap is not null && VoteCopy.Read(_disk)?.Standing == VoteCopy.Incomplete)
             throw Broken("does not write down that it ends before its gap");
         byte[] places = _disk.Peek(VoteCopy.File);
         if (Math.Max(BitConverter.ToInt64(places, 32), BitConverter.ToInt64(places, 512 + 32)) > _journal.Last.EndAddress && IsAtEase)

@@ -102,10 +102,10 @@ internal sealed partial class LogLifeProperty : IDisposable
                 if (_log is not null) Stop();
                 break;
             case < 43 when !IsRotting:
-                HarmAndStart();
+                CorruptAndStart();
                 break;
             case < 45:
-                Rot();
+                CorruptRecord();
                 break;
             case < 46:
                 UseUpNotes();

@@ -22,14 +22,14 @@ internal sealed class DrawnSegments
     private uint _chain;
 
     /// <param name="dice">Generates the history.</param>
-    /// <param name="wasDamaged">Whether earlier startups may have found corruption and marked it.</param>
-    public DrawnSegments(TestDice dice, bool wasDamaged)
+    /// <param name="wasCorrupted">Whether earlier startups may have found corruption and marked it.</param>
+    public DrawnSegments(TestDice dice, bool wasCorrupted)
     {
         _dice = dice;
         Rotate();
         for (int steps = dice.Between(1, 18); steps > 0; steps--)
         {
-            switch (dice.Below(wasDamaged ? 19 : 17))
+            switch (dice.Below(wasCorrupted ? 19 : 17))
             {
                 case < 5:
                     Append();

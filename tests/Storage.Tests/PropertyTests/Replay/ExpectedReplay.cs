@@ -16,15 +16,15 @@ internal sealed class ExpectedReplay
     private readonly List<(long From, long Through)> _together = [];
     private readonly Dictionary<long, byte[]> _files;
     private readonly long _reach;
-    private readonly int _mendBytesMax;
+    private readonly int _repairBytesMax;
     private long _openGap;
 
     /// <summary>The address from which the writer knew of all corruption.</summary>
     private long _knownFrom;
 
-    public ExpectedReplay(List<LogPart> parts, Dictionary<long, byte[]> files, long reach, int mendBytesMax)
+    public ExpectedReplay(List<LogPart> parts, Dictionary<long, byte[]> files, long reach, int repairBytesMax)
     {
-        (_files, _reach, _mendBytesMax) = (files, reach, mendBytesMax);
+        (_files, _reach, _repairBytesMax) = (files, reach, repairBytesMax);
         long last = FirstRead = parts[^1].Sequence;
         while (files.ContainsKey(FirstRead - 1)) FirstRead--;
         State = parts[0].After;
@@ -67,7 +67,7 @@ internal sealed class ExpectedReplay
     public List<LogPart> OldGuesses { get; } = [];
 
     /// <summary>The addresses that count as corrupted, each with words that its report must contain.</summary>
-    public List<(long Address, string Words)> Damages { get; } = [];
+    public List<(long Address, string Words)> Corruptions { get; } = [];
 
     public List<(long Sequence, long End)> Ends { get; } = [];
 
@@ -94,10 +94,10 @@ internal sealed class ExpectedReplay
     public bool IsTailLost { get; private set; }
 
     /// <summary>Whether any corruption was found, even if it no longer counts.</summary>
-    public bool HasMetDamage { get; private set; }
+    public bool HasFoundCorruption { get; private set; }
 
     /// <summary>Whether the last corruption is followed neither by an entry nor by a startup that knew of it.</summary>
-    public bool IsBehindDamage { get; private set; }
+    public bool IsAfterCorruption { get; private set; }
 
     public void LoseTail()
     {
@@ -127,7 +127,7 @@ internal sealed class ExpectedReplay
             bool isChainKnown = segment is [_, { WrongBits: 0 }, ..];
             if (isChainKnown) Chain = header.Previous;
             bool keepsVote = isChainKnown && !isFirst && IsVoteCertain;
-            if (keepsVote && Damages.Count == 0 && !IsBehindDamage)
+            if (keepsVote && Corruptions.Count == 0 && !IsAfterCorruption)
             {
                 Rebuilt.Add(header);
                 State = header.After;
@@ -171,7 +171,7 @@ internal sealed class ExpectedReplay
             List<LogPart> sound = segment.FindAll(part => part.Address > End && part.WrongBits == 0);
             List<LogPart> witnesses = sound.FindAll(part => part.SyncedThrough > End);
             bool wasDurable = isClosed || witnesses.Count > 0 || (isLast ? End < _reach : sound.Count > 0);
-            if (TryMend(record, mayBeTorn: isLast && !wasDurable, isRecycled)) continue;
+            if (TryRepair(record, mayBeTorn: isLast && !wasDurable, isRecycled)) continue;
             if (!wasDurable)
             {
                 if (isLast) Torn = TornFrom(segment, isRecycled);
@@ -192,9 +192,9 @@ internal sealed class ExpectedReplay
     }
 
     /// <summary>Only a record of several sectors can be torn. An unwritten sector contains zeros, or arbitrary bytes in a recycled file.</summary>
-    private bool TryMend(LogPart record, bool mayBeTorn, bool isRecycled)
+    private bool TryRepair(LogPart record, bool mayBeTorn, bool isRecycled)
     {
-        if (record.WrongBits > 1 || record.Length > _mendBytesMax || record.Previous != Chain) return false;
+        if (record.WrongBits > 1 || record.Length > _repairBytesMax || record.Previous != Chain) return false;
         mayBeTorn &= (record.Offset % LogBytes.SectorBytes) + record.Length > LogBytes.SectorBytes;
         if (mayBeTorn && isRecycled)
         {
@@ -228,7 +228,7 @@ internal sealed class ExpectedReplay
     private string Range(List<LogPart> behind)
     {
         long highest = behind.Where(part => part.HoldsEntry).Select(part => part.Index).DefaultIfEmpty().Max();
-        return HasMetDamage ? "" : highest > State.Next ? $"entries {State.Next} to {highest}" : $"the data after index {State.Next - 1}";
+        return HasFoundCorruption ? "" : highest > State.Next ? $"entries {State.Next} to {highest}" : $"the data after index {State.Next - 1}";
     }
 
     private void PassOver(long to, uint chain)
@@ -245,8 +245,8 @@ internal sealed class ExpectedReplay
 
     private void Report(long address, string words, long knownFrom = long.MaxValue)
     {
-        Damages.Add((address, words));
-        (HasMetDamage, IsBehindDamage, IsVoteCertain, _knownFrom) = (true, true, false, Math.Max(_knownFrom, knownFrom));
+        Corruptions.Add((address, words));
+        (HasFoundCorruption, IsAfterCorruption, IsVoteCertain, _knownFrom) = (true, true, false, Math.Max(_knownFrom, knownFrom));
         if (_openGap == 0) _openGap = address >> 32;
     }
 
@@ -254,7 +254,7 @@ internal sealed class ExpectedReplay
     {
         Believed.Add(record);
         (End, Chain, State) = (End + record.Length, record.Chain, record.After);
-        if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsBehindDamage = false;
+        if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsAfterCorruption = false;
         if (record.Kind == RecordKind.HardState) (Vote, IsVoteCertain) = (new HardState(record.Term, new NodeId((uint)record.Index)), true);
         if (record.Kind == RecordKind.Life) TakeLife(State.Life, record.Address);
         if (record.Kind == RecordKind.Lost) Report(record.Address, "was previously marked as lost", record.Index);
@@ -265,16 +265,16 @@ internal sealed class ExpectedReplay
         _together.RemoveAll(span => span.Through < FirstNeeded);
         Lost.RemoveAll(place => place.Address.Sequence < FirstNeeded);
         Guessed.RemoveAll(header => header.Sequence < FirstNeeded);
-        if (Damages.RemoveAll(damage => damage.Address >> 32 < FirstNeeded) > 0 && Damages.Count == 0) _knownFrom = 0;
+        if (Corruptions.RemoveAll(corruption => corruption.Address >> 32 < FirstNeeded) > 0 && Corruptions.Count == 0) _knownFrom = 0;
     }
 
     /// <summary>The end of a recovery resolves only the corruption that the node knew of (Y2).</summary>
     private void TakeLife(LogIncarnation life, long address)
     {
         Life = life;
-        if (Damages.Count > 0 && address >= _knownFrom) IsBehindDamage = false;
-        if (life.Recovery != RecoveryReason.None || (Damages.Count > 0 && address < _knownFrom)) return;
-        Damages.Clear();
+        if (Corruptions.Count > 0 && address >= _knownFrom) IsAfterCorruption = false;
+        if (life.Recovery != RecoveryReason.None || (Corruptions.Count > 0 && address < _knownFrom)) return;
+        Corruptions.Clear();
         if (_openGap > 0) _together.Add((_openGap, address >> 32));
         _openGap = 0;
     }

@@ -22,7 +22,7 @@ internal static class ForgedLogProperty
         var dice = new TestDice(random);
         for (int i = 0; i < Logs; i++)
         {
-            var log = new DrawnSegments(dice, wasDamaged: false);
+            var log = new DrawnSegments(dice, wasCorrupted: false);
             List<LogPart> read = log.Parts.FindAll(part => IsRead(log, part));
             List<LogPart> headers = read.FindAll(part => part.IsHeader && part != read[0]);
             LogPart part = headers.Count > 0 && dice.Chance(0.6) ? dice.Among(headers) : dice.Among(read);

@@ -112,10 +112,10 @@ internal static class FormatProperty
 
         var life = new LogIncarnation(dice.Below(3), (RecoveryReason)dice.Below(4));
         var options = new WriteAheadLogOptions { BootId = dice.Between(1, 2), AcknowledgesUnsynced = dice.Chance(0.5) };
-        (bool isDamaged, bool hasFailed) = (dice.Chance(0.3), dice.Chance(0.5));
+        (bool isCorrupted, bool hasFailed) = (dice.Chance(0.3), dice.Chance(0.5));
         bool isCacheKept = life.BootId == options.BootId && !hasFailed;
-        RecoveryReason cause = isDamaged ? RecoveryReason.Damaged : life.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
-        Holds(life.Next(options, isDamaged, hasFailed).Recovery == (cause > life.Recovery ? cause : life.Recovery));
+        RecoveryReason cause = isCorrupted ? RecoveryReason.Damaged : life.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
+        Holds(life.Next(options, isCorrupted, hasFailed).Recovery == (cause > life.Recovery ? cause : life.Recovery));
     }
 
     private static void Holds(bool condition, [CallerArgumentExpression(nameof(condition))] string text = "", [CallerMemberName] string part = "")

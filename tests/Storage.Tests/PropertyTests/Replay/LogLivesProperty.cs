@@ -28,7 +28,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         ReadAheadBytes = 8 << 10,
     };
 
-    private bool _wasDamaged;
+    private bool _wasCorrupted;
     private long _highestWritten;
 
     /// <summary>The last index of the snapshot that has been lost, or 0 if none has.</summary>
@@ -86,7 +86,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     }
 
     /// <summary>Corrupts random regions with two flipped bits each, which are never mistaken for one.</summary>
-    private List<DiskRegion> Damage(List<DiskRegion> places)
+    private List<DiskRegion> Corrupt(List<DiskRegion> places)
     {
         List<DiskRegion> hit = [];
         int at = places.Count;
@@ -107,8 +107,8 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     {
         var truth = new DiskTruth(disk, _options.MendBytesMax);
         List<DiskRegion> places = truth.Log[truth.Dropped.Count()..];
-        bool losesSnapshot = _node.RestsBefore > 1 && !_wasDamaged && dice.Chance(0.1);
-        List<DiskRegion> lost = losesSnapshot ? [] : Damage(truth.Log).FindAll(places.Contains);
+        bool losesSnapshot = _node.RestsBefore > 1 && !_wasCorrupted && dice.Chance(0.1);
+        List<DiskRegion> lost = losesSnapshot ? [] : Corrupt(truth.Log).FindAll(places.Contains);
         LogPosition snapshot = losesSnapshot ? default : _node.Snapshot;
         List<Entry> entries = [];
         LogRecovery found = log.Open(entries.Add, snapshot);
@@ -127,12 +127,12 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         {
             // This is tolerated: a log that corruption has emptied may assume that it begins after entries that it once had.
             // Its node then recovers again.
-            bool isKnownBug = _wasDamaged && entries.Count == 0 && restsOn <= _highestWritten;
+            bool isKnownBug = _wasCorrupted && entries.Count == 0 && restsOn <= _highestWritten;
             if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
                 throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");
             var judge = new LogStartJudge(_node, places, lost);
             judge.JudgeTruth(found, entries, kept);
-            judge.JudgeLoss(found, entries, kept, isFirstDamage: !_wasDamaged);
+            judge.JudgeLoss(found, entries, kept, isFirstCorruption: !_wasCorrupted);
         }
 
         if (isDiscarded || isMissing)
@@ -153,6 +153,6 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;
         _node.ForPeers = isMissing ? given : keepsPieces ? [.. found.Pieces!.SelectMany(piece => piece).Select(entry => entry.Position)] : [];
         (_node.Log, _node.Snapshot, _node.IsRecovering, _node.IsHalfFilled) = (kept, snapshot, found.Recovery != RecoveryReason.None || isMissing, false);
-        _wasDamaged |= losesSnapshot || lost.Count > 0;
+        _wasCorrupted |= losesSnapshot || lost.Count > 0;
     }
 }

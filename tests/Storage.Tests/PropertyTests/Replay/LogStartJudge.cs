@@ -48,8 +48,8 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
     /// <param name="found">The result of opening the log.</param>
     /// <param name="entries">The entries that the log returns.</param>
     /// <param name="log">The entries that the node keeps after its snapshot.</param>
-    /// <param name="isFirstDamage">Whether no earlier startup has found corruption.</param>
-    public void JudgeLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstDamage)
+    /// <param name="isFirstCorruption">Whether no earlier startup has found corruption.</param>
+    public void JudgeLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstCorruption)
     {
         bool isWhole = found.Recovery == RecoveryReason.None;
         if (lost.Count == 0)
@@ -63,7 +63,7 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
             return;
         }
 
-        if (!isFirstDamage || isWhole) return;
+        if (!isFirstCorruption || isWhole) return;
         List<DiskRegion> behind = places[(places.FindLastIndex(lost.Contains) + 1)..];
         List<DiskRegion> sinceCut = behind[(behind.FindLastIndex(place => place.Role == RegionRole.Cut) + 1)..].FindAll(place => place.HoldsEntry);
 

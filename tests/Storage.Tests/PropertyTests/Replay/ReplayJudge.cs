@@ -27,24 +27,24 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
 
         // Corruption in a dropped segment may hide a truncation of its entries, or which of them follow each other.
-        bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
+        bool isReadAgain = expected.HasFoundCorruption && expected.FirstRead < expected.FirstNeeded;
         if (isReadAgain) JudgeStart(start);
         if (isReadAgain && rejection is not null) return;
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
-        bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
+        bool mayLackNote = expected.Corruptions.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;
         if (due is null ? rejection is not null : rejection?.Contains(due, StringComparison.Ordinal) != true)
             throw new XunitException($"a replay refuses with '{rejection}', and not with '{due}'");
         if (due is not null) return;
         JudgeEnd();
-        JudgeDamage();
+        CheckCorruption();
         JudgeSegments();
-        if (!replay.IsDamaged && !isNoteMissing && !expected.IsBehindDamage && !isReadAgain) JudgeEntries(replay);
+        if (!replay.IsCorrupted && !isNoteMissing && !expected.IsAfterCorruption && !isReadAgain) JudgeEntries(replay);
 
         // Only a control record shows that a corrupted log depends on a snapshot. The index of its first entry does not.
         long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
-        if (replay.IsDamaged && replay.DroppedBefore > noted) Same(replay.DroppedBefore, noted);
+        if (replay.IsCorrupted && replay.DroppedBefore > noted) Same(replay.DroppedBefore, noted);
     }
 
     private static void Same<T>(T found, T due, [CallerArgumentExpression(nameof(found))] string what = "")
@@ -72,12 +72,12 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         if (!expected.IsTailLost || replay.TornBytes > 0) Same(replay.TornBytes, Math.Clamp(replay.TornBytes, expected.Torn.Min, expected.Torn.Max));
     }
 
-    private void JudgeDamage()
+    private void CheckCorruption()
     {
-        IReadOnlyList<string> reports = replay.Damages;
-        Same(replay.IsDamaged, expected.Damages.Count > 0);
-        Same(reports.Count, expected.Damages.Count);
-        foreach ((string report, (long address, string words)) in reports.Zip(expected.Damages))
+        IReadOnlyList<string> reports = replay.Corruptions;
+        Same(replay.IsCorrupted, expected.Corruptions.Count > 0);
+        Same(reports.Count, expected.Corruptions.Count);
+        foreach ((string report, (long address, string words)) in reports.Zip(expected.Corruptions))
         {
             string place = $"{SegmentName.Of(address >> 32)} is corrupted at offset {(uint)address}:";
             if (!report.StartsWith(place, StringComparison.Ordinal) || !report.Contains(words, StringComparison.Ordinal)) Same(report, $"{place} {words}");
@@ -127,7 +127,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
     {
         try
         {
-            if (start() is { IsDamaged: false } again && !expected.IsBehindDamage) JudgeEntries(again);
+            if (start() is { IsCorrupted: false } again && !expected.IsAfterCorruption) JudgeEntries(again);
         }
         catch (StorageDamagedException error)
         {

@@ -17,22 +17,22 @@ internal static class SegmentProperty
         var dice = new TestDice(random);
         for (int i = 0; i < Logs; i++)
         {
-            var log = new DrawnSegments(dice, wasDamaged: dice.Chance(0.4));
+            var log = new DrawnSegments(dice, wasCorrupted: dice.Chance(0.4));
             long reach = Math.Max(log.OpenedAt, dice.OneOf(0, 0, log.End, dice.Among(log.Parts).Address));
-            int mendBytesMax = Damage(log.Parts, dice);
+            int repairBytesMax = Corrupt(log.Parts, dice);
             using var disk = new MemoryDisk();
             Dictionary<long, byte[]> files = log.PutOn(disk);
-            var options = new WriteAheadLogOptions { MendBytesMax = mendBytesMax, ReadAheadBytes = dice.OneOf(32, 256, 4096, 1 << 16) };
+            var options = new WriteAheadLogOptions { MendBytesMax = repairBytesMax, ReadAheadBytes = dice.OneOf(32, 256, 4096, 1 << 16) };
             var replay = new LogReplay(disk, LogAddress.Unpack(reach), options) { IsReachInDoubt = dice.Chance(0.2) };
             try
             {
                 List<long> sequences = [.. files.Keys.Order()];
-                new ReplayJudge(new ExpectedReplay(log.Parts, files, reach, mendBytesMax), replay)
+                new ReplayJudge(new ExpectedReplay(log.Parts, files, reach, repairBytesMax), replay)
                     .Judge(sequences, () => ReadNeeded(disk, LogAddress.Unpack(reach), options, sequences));
             }
             catch (XunitException wrong)
             {
-                throw new XunitException($"{wrong.Message}. Durable up to {reach >> 32}/{(uint)reach}, repairs up to {mendBytesMax} bytes: {log}");
+                throw new XunitException($"{wrong.Message}. Durable up to {reach >> 32}/{(uint)reach}, repairs up to {repairBytesMax} bytes: {log}");
             }
         }
     }
@@ -45,7 +45,7 @@ internal static class SegmentProperty
     }
 
     /// <returns>The size limit for repairs, which is sometimes the size of a corrupted record, or just less.</returns>
-    private static int Damage(List<LogPart> parts, TestDice dice)
+    private static int Corrupt(List<LogPart> parts, TestDice dice)
     {
         int at = dice.Below(parts.Count);
         for (int count = dice.OneOf(0, 1, 1, 1, 2, 2, 3, 5); count > 0; count--)

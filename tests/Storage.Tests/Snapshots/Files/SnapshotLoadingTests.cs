@@ -39,8 +39,8 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     public void A_snapshot_that_is_truncated_or_has_the_name_of_another_is_corrupted(long index, int length, int offset)
     {
         Put(Name(10), Encode(index, 3, out _)[..length]);
-        var damage = Assert.Throws<StorageDamagedException>(() => Files.Load(Files.Open(), Restore()));
-        Assert.StartsWith($"{Name(10)} is corrupted at offset {offset}:", damage.Message, StringComparison.Ordinal);
+        var corruption = Assert.Throws<StorageDamagedException>(() => Files.Load(Files.Open(), Restore()));
+        Assert.StartsWith($"{Name(10)} is corrupted at offset {offset}:", corruption.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -159,17 +159,17 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     public void The_verifier_reports_an_invalid_beginning_or_end_of_a_snapshot()
     {
         byte[] bytes = Encode(10, 1, out _);
-        Assert.StartsWith("The file is not a DEngine snapshot", Assert.Single(Damage(bytes[..35])), StringComparison.Ordinal);
+        Assert.StartsWith("The file is not a DEngine snapshot", Assert.Single(CorruptionsIn(bytes[..35])), StringComparison.Ordinal);
         Assert.StartsWith(
-            "The file is not a DEngine snapshot", Assert.Single(Damage(Encode(LogPosition.Origin, [], out _)[..36], bytes)), StringComparison.Ordinal);
-        Assert.Equal(["The snapshot is truncated: it ends 0 bytes after offset 136"], Damage(bytes[..136]));
-        Assert.Equal(["The snapshot is truncated: it ends 4 bytes after offset 136"], Damage(bytes[..140]));
+            "The file is not a DEngine snapshot", Assert.Single(CorruptionsIn(Encode(LogPosition.Origin, [], out _)[..36], bytes)), StringComparison.Ordinal);
+        Assert.Equal(["The snapshot is truncated: it ends 0 bytes after offset 136"], CorruptionsIn(bytes[..136]));
+        Assert.Equal(["The snapshot is truncated: it ends 4 bytes after offset 136"], CorruptionsIn(bytes[..140]));
         bytes[^1] ^= 1;
         Assert.Equal(
-            ["The chunk at offset 136 (end, 8 bytes) has a checksum mismatch", "The snapshot is truncated: it ends 0 bytes after offset 156"], Damage(bytes));
+            ["The chunk at offset 136 (end, 8 bytes) has a checksum mismatch", "The snapshot is truncated: it ends 0 bytes after offset 156"], CorruptionsIn(bytes));
     }
 
-    private static IReadOnlyList<string> Damage(params byte[][] pieces)
+    private static IReadOnlyList<string> CorruptionsIn(params byte[][] pieces)
     {
         var verifier = new SnapshotVerifier();
         foreach (byte[] piece in pieces) verifier.Add(piece);

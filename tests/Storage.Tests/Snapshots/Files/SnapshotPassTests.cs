@@ -69,16 +69,16 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     public void A_corrupted_snapshot_is_set_aside_only_for_a_newer_one_and_an_intact_one_never_is(long saved, bool isAside)
     {
         Save(1);
-        SaveDamaged(10);
+        SaveCorrupted(10);
         Pass();
         Save(saved);
-        Assert.Equal((true, !isAside, isAside), (Disk.Exists(Name(1)), Disk.Exists(Name(10)), Disk.Exists(SnapshotName.Damaged(At(10)))));
+        Assert.Equal((true, !isAside, isAside), (Disk.Exists(Name(1)), Disk.Exists(Name(10)), Disk.Exists(SnapshotName.Corrupted(At(10)))));
     }
 
     [Fact]
     public void Keeping_a_snapshot_that_has_been_removed_sets_nothing_aside()
     {
-        SaveDamaged(10);
+        SaveCorrupted(10);
         Pass();
         SnapshotId sent = Receive(20);
         Files.Remove(sent);
@@ -91,7 +91,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
     [InlineData(false)]
     public void A_received_snapshot_counts_as_newer_once_it_is_kept(bool isKept)
     {
-        SaveDamaged(10);
+        SaveCorrupted(10);
         SnapshotId sent = Receive(20);
         if (isKept) Files.Keep(sent);
         Assert.Equal((isKept, !isKept), (Pass()[0].DamagedSnapshot.IsNone, Disk.Exists(Name(10))));
@@ -106,7 +106,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
         Assert.Equal((356, 0), (files.Scrub(1000).Bytes, disk.CachedReads));
     }
 
-    private void SaveDamaged(long index)
+    private void SaveCorrupted(long index)
     {
         Save(index);
         Disk.FlipBit(Name(index), 50, 0);

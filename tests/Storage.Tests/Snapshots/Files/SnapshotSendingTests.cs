@@ -27,7 +27,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     {
         Disk.FlipBit(Name(20), 200, 0);
         Assert.Equal(136, Read(_newer, 0, 136));
-        AssertDamaged(136, () => Read(_newer, 136, 1));
+        AssertCorrupted(136, () => Read(_newer, 136, 1));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     {
         Read(_newer, 0, 536);
         Disk.FlipBit(Name(20), flipped, 0);
-        AssertDamaged(offset, () => Read(_newer, 0, 100));
+        AssertCorrupted(offset, () => Read(_newer, 0, 100));
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     {
         Assert.Equal(0, Read(_newer with { Checksum = _newer.Checksum ^ 1 }, 0, 10));
         Disk.FlipBit(Name(20), _newer.Bytes - 10, 0);
-        AssertDamaged(0, () => Read(_newer, 0, 10));
+        AssertCorrupted(0, () => Read(_newer, 0, 10));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
         Read(_newer, 0, 500);
         Read(_older, 0, 10);
         Disk.FlipBit(Name(20), 20, 0);
-        AssertDamaged(0, () => Read(_newer, 500, 10));
+        AssertCorrupted(0, () => Read(_newer, 500, 10));
     }
 
     [Theory]
@@ -117,15 +117,15 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
         if (!wasOpen) Read(_older, 0, 10);
         Assert.Equal(_newer, Save(20, chunks: 30));
         Disk.FlipBit(Name(20), 50, 0);
-        AssertDamaged(36, () => Read(_newer, 500, 10));
+        AssertCorrupted(36, () => Read(_newer, 500, 10));
     }
 
     private int Read(SnapshotId snapshot, long offset, int length) => Files.Read(snapshot, offset, new byte[length]);
 
-    private void AssertDamaged(long offset, Action read)
+    private void AssertCorrupted(long offset, Action read)
     {
-        var damage = Assert.Throws<StorageDamagedException>(read);
-        Assert.StartsWith($"{Name(20)} is corrupted at offset {offset}: the newest", damage.Message, StringComparison.Ordinal);
+        var corruption = Assert.Throws<StorageDamagedException>(read);
+        Assert.StartsWith($"{Name(20)} is corrupted at offset {offset}: the newest", corruption.Message, StringComparison.Ordinal);
         Assert.Equal((0, 0), (Read(_newer, 0, 10), Disk.OpenFiles));
     }
 }

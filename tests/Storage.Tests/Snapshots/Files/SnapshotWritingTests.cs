@@ -128,21 +128,21 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
         else Files.SetAside(saved);
         Assert.Equal(0, Disk.OpenFiles);
         LogHarness.LoseEverythingUnsynced(Disk);
-        Assert.Equal(isRemoved ? [] : [SnapshotName.Damaged(At(10))], Disk.Shown());
+        Assert.Equal(isRemoved ? [] : [SnapshotName.Corrupted(At(10))], Disk.Shown());
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Freeing_space_keeps_the_newest_snapshot_and_also_the_previous_one_if_the_newest_is_corrupted(bool isDamaged)
+    public void Freeing_space_keeps_the_newest_snapshot_and_also_the_previous_one_if_the_newest_is_corrupted(bool isCorrupted)
     {
         Files.SetAside(Save(1));
         Save(5);
         SnapshotId newest = Save(10);
-        if (isDamaged) Disk.FlipBit(Name(10), 50, 0);
-        Assert.Equal(isDamaged, Record.Exception(() => Files.Read(newest, 0, new byte[100])) is StorageDamagedException);
+        if (isCorrupted) Disk.FlipBit(Name(10), 50, 0);
+        Assert.Equal(isCorrupted, Record.Exception(() => Files.Read(newest, 0, new byte[100])) is StorageDamagedException);
         Files.MakeRoom();
-        Assert.Equal(isDamaged ? [Name(5), Name(10)] : [Name(10)], Disk.Shown());
+        Assert.Equal(isCorrupted ? [Name(5), Name(10)] : [Name(10)], Disk.Shown());
     }
 
     [Fact]

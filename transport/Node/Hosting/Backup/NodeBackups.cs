@@ -18,7 +18,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     /// <summary>The maximum number of concurrent backups. Each one retains every value that is overwritten while it runs (S3).</summary>
     private const int BackupsMax = 2;
 
-    private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToRepairOrRestore}";
+    private const string CorruptedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToRepairOrRestore}";
 
     private int _backups;
 
@@ -69,7 +69,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         _ = await service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
         // Check for problems first, because an HTTP response cannot report an error status after its first bytes have been sent.
-        if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
+        if (service.Loop.Counters[NodeNumber.PagesCorrupted] != 0)
             throw new NotReadyException(
                 "This node cannot create a backup, because a stored value on its disk is corrupted. See the node's log for details, and use another node.");
 
@@ -123,12 +123,12 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             fatal.Report(wrong);
             throw new NotReadyException("This node must stop, because its data does not match the digest (hash) that it recorded for that data.");
         }
-        catch (StorageDamagedException damaged) when (storage.Reader is PagedStore)
+        catch (StorageDamagedException corruption) when (storage.Reader is PagedStore)
         {
-            string advice = damaged.IsReadFailure
+            string advice = corruption.IsReadFailure
                 ? "No data is lost: check the disk and the file's permissions, and then retry or use another node."
-                : DamagedBackupAdvice;
-            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is incomplete. {advice}");
+                : CorruptedBackupAdvice;
+            throw new StorageDamagedException($"{corruption.Message.TrimEnd('.')}. The backup is incomplete. {advice}");
         }
     }
 }

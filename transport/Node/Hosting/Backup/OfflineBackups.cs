@@ -85,7 +85,7 @@ internal static partial class OfflineBackups
         {
             throw rejected.Cause switch
             {
-                RestoreRejection.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {rejected.Message}"),
+                RestoreRejection.Corrupted => new InvalidDataException($"The backup is corrupted, and nothing was restored: {rejected.Message}"),
                 RestoreRejection.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
                 RestoreRejection.Unusable => new InvalidDataException(rejected.Message),
                 RestoreRejection.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), rejected.Message),
@@ -126,11 +126,11 @@ internal static partial class OfflineBackups
     /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
     private static string StageRecover(OfflineDirectory target, IDisk staged, string? rootPassword, EngineServices? services, Salvage? salvage)
     {
-        LostValueException? damage = null;
+        LostValueException? corruption = null;
         try
         {
             bool maySharePages = services is null && salvage is null;
-            if (maySharePages && PagedRecovery.IsNeeded(target) && PagedRecovery.TryStage(target, rootPassword, out damage) is { } shared) return shared;
+            if (maySharePages && PagedRecovery.IsNeeded(target) && PagedRecovery.TryStage(target, rootPassword, out corruption) is { } shared) return shared;
             FileStream backup = target.CreateScratchFile("backup");
             string note;
             using (backup) note = salvage is null ? Read() : salvage.Run(Read);
@@ -146,11 +146,11 @@ internal static partial class OfflineBackups
                 $"{unreadable.Message} If the error persists, recover another node, or salvage this one: run 'dengine recover' on the other node's data, "
                 + "or back up what is still readable here with 'dengine snapshot save --salvage'. See docs/operating/recovery.md.", unreadable);
         }
-        catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
+        catch (IOException full) when (corruption is not null && (full is DiskFullException || RealDisk.IsFull(full)))
         {
             // More free space may not help, and the usual advice for a full volume would lead the operator to empty what may be the last copy of the data.
             throw new InvalidDataException(
-                $"{damage.Message}. The volume does not have enough free space to search the data directory's older files for an intact copy of "
+                $"{corruption.Message}. The volume does not have enough free space to search the data directory's older files for an intact copy of "
                 + "the corrupted value. Nothing was changed: keep the data directory. "
                 + $"Run 'dengine recover' on another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' "
                 + "with FILE on another volume. If the save finds no intact copy, it reports the value's key.");
@@ -164,9 +164,9 @@ internal static partial class OfflineBackups
     {
         double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
-        if (content.Damage is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole))
+        if (content.Problems is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole))
         {
-            RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRejection.Damaged : RestoreRejection.Unusable;
+            RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRejection.Corrupted : RestoreRejection.Unusable;
             throw new RestoreRejectedException(cause, file, flaw);
         }
 

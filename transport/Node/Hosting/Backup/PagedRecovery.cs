@@ -30,9 +30,9 @@ internal static class PagedRecovery
     /// The reason why acknowledged entries may be missing, or an empty string if none are. Null if only the ordinary recovery can do the job, in which case
     /// nothing is staged.
     /// </returns>
-    public static string? TryStage(OfflineDirectory target, string? rootPassword, out LostValueException? damage)
+    public static string? TryStage(OfflineDirectory target, string? rootPassword, out LostValueException? corruption)
     {
-        damage = null;
+        corruption = null;
         PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
         string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
         using var scratch = new ScratchFolder(Path.Combine(target.MakeScratchFolder(), "pages"));
@@ -51,7 +51,7 @@ internal static class PagedRecovery
         catch (LostValueException lost)
         {
             // An older snapshot or the log may still have the value.
-            damage = lost;
+            corruption = lost;
             return null;
         }
 

@@ -4,7 +4,7 @@ namespace DEngine.Directories;
 internal enum RestoreRejection
 {
     /// <summary>The file is corrupted, or is not a backup.</summary>
-    Damaged,
+    Corrupted,
 
     /// <summary>The file is a snapshot of etcd.</summary>
     OfEtcd,

@@ -16,7 +16,7 @@ internal sealed class SnapshotContent
     {
         Verifier = verifier;
         Chunks = chunks;
-        Damage = [.. verifier.Damage];
+        Problems = [.. verifier.Damage];
     }
 
     public SnapshotVerifier Verifier { get; }
@@ -27,7 +27,7 @@ internal sealed class SnapshotContent
     /// The problems that were found. It is empty if the file is intact and its store can be loaded. Only the application's code can check the states of its
     /// state machines.
     /// </summary>
-    public IReadOnlyList<string> Damage { get; private set; }
+    public IReadOnlyList<string> Problems { get; private set; }
 
     public MachineSurvey Machines { get; private init; } = new();
 
@@ -85,12 +85,12 @@ internal sealed class SnapshotContent
         }
         catch (InvalidDataException other)
         {
-            return new SnapshotContent(verifier, chunks) { Damage = [other.Message] };
+            return new SnapshotContent(verifier, chunks) { Problems = [other.Message] };
         }
 
         SnapshotContent content = new(verifier, chunks) { IsOfEtcd = isOfEtcd && !verifier.IsWhole, Machines = machines };
         if (verifier.IsWhole && wrong.Length > 0)
-            content.Damage = [wrong];
+            content.Problems = [wrong];
         else if (verifier.IsWhole)
             content.Build(applier, store, restore);
         return content;
@@ -108,7 +108,7 @@ internal sealed class SnapshotContent
         }
         catch (InvalidDataException unusable)
         {
-            Damage = [WhyNoStart = unusable.Message];
+            Problems = [WhyNoStart = unusable.Message];
         }
     }
 

@@ -39,7 +39,7 @@ internal static class StartupChecks
         if (DirectoryChange.FindUnfinished(disk) is { } unfinished) throw new UnusableDirectoryException(DirectoryChange.Describe(unfinished, directory));
         IReadOnlyList<string> names = disk.List();
         if (hasLog || names.Any(NodeFiles.IsWholeSnapshot) || names.Any(name => name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal))) return;
-        if (names.FirstOrDefault(name => PageName.TryParse(name, out _) || SnapshotName.IsDamaged(name)) is { } part)
+        if (names.FirstOrDefault(name => PageName.TryParse(name, out _) || SnapshotName.IsCorrupted(name)) is { } part)
         {
             throw new UnusableDirectoryException(
                 $"The data directory {directory} is incomplete: it contains {part}, but neither a log nor a usable snapshot. Nothing was changed. "

@@ -80,9 +80,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case StateConfirmed { Index: var index }:
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
-            case PagesDamaged { Damage: { } damage } pages:
+            case PagesDamaged { Damage: { } corruption } pages:
                 EngineLog.PagesDamaged(
-                    _engine, node, damage, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}" : AdviceFor(pages));
+                    _engine, node, corruption, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}" : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
@@ -242,8 +242,8 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case SnapshotResult.NotSaved:
                 EngineLog.SnapshotNotSaved(_engine, node, dataDirectory);
                 break;
-            case SnapshotResult.Damaged { Damage: var damage }:
-                EngineLog.SnapshotNotSent(_engine, node, damage);
+            case SnapshotResult.Damaged { Damage: var corruption }:
+                EngineLog.SnapshotNotSent(_engine, node, corruption);
                 break;
             case SnapshotResult.Received { Snapshot: var received }:
                 _isSnapshotRejected = false;

@@ -230,9 +230,9 @@ internal sealed class EngineStorage : IDisposable
                 $"The data directory {directory} belongs to {wrong.Found}, but this is {owner}. Nothing has been changed. {advice}.",
                 wrong.Found, owner, wrong);
         }
-        catch (StorageDamagedException damaged)
+        catch (StorageDamagedException corruption)
         {
-            throw new StorageDamagedException($"The data directory {directory} cannot be used. {damaged.Message}");
+            throw new StorageDamagedException($"The data directory {directory} cannot be used. {corruption.Message}");
         }
     }
 

@@ -77,7 +77,7 @@ internal sealed class CriticalAlerts(NodeContext context, ClusterView view, Loop
         if (metrics.DoubtIndex > 0) yield return new("DEngineStatesDiffer", "This node's state has diverged from another node's.");
         if (metrics.IsRecovering) yield return new("DEngineRecovering", "This node is missing data that it had acknowledged.");
         if (metrics.IsStorageFull) yield return new("DEngineDiskFull", "This node's disk has no space for new data.");
-        if (counters[NodeNumber.PagesDamaged] != 0) yield return new("DEnginePagesDamaged", "This node cannot read a stored value.");
+        if (counters[NodeNumber.PagesCorrupted] != 0) yield return new("DEnginePagesDamaged", "This node cannot read a stored value.");
         if (metrics.HaltedStateMachines > 0) yield return new("DEngineStateMachineHalted", "A state machine has halted on this node.");
         if (view.Leader is null) yield return new("DEngineNoLeader", "This node has no leader.");
         if (archive?.FirstStartCheck.LeftBehind is not null)

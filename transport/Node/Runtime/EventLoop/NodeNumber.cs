@@ -153,8 +153,8 @@ public sealed class NodeNumber
     internal static readonly NodeNumber PageCacheBytes = new(
         "page_cache_bytes", "Memory used to cache values that are stored in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
 
-    internal static readonly NodeNumber PagesDamaged = new(
-        "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.Resources.IsStateDamaged ? 1 : 0);
+    internal static readonly NodeNumber PagesCorrupted = new(
+        "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.Resources.IsStateCorrupted ? 1 : 0);
 
     internal static readonly NodeNumber BacklogBytes = new(
         "backlog_bytes", "Size of the entries that this leader keeps on disk for lagging followers", static node => node.Raft.Backlog.Bytes, unit: "By");

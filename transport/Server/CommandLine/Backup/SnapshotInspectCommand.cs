@@ -35,11 +35,11 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
                 terminal.Out.WriteLine(ToJson(path, content, all));
             else
                 Write(path, content, all);
-            foreach (string damage in content.Damage)
-                _ = terminal.Fail(ExitCode.No, $"{path}: {damage}");
+            foreach (string corruption in content.Problems)
+                _ = terminal.Fail(ExitCode.No, $"{path}: {corruption}");
             if (content.IsOfEtcd)
                 _ = terminal.Fail(ExitCode.No, $"{path} is an etcd snapshot. {OfflineBackups.EtcdAdvice}");
-            return content.Damage.Count == 0 ? ExitCode.Done : ExitCode.No;
+            return content.Problems.Count == 0 ? ExitCode.Done : ExitCode.No;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -63,7 +63,7 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             terminal.Out.WriteLine($"{"offset",12}  {"section",-10}{"bytes",12}  checksum");
         foreach (SnapshotChunkFound chunk in listed)
             terminal.Out.WriteLine($"{chunk.Offset,12}  {NameOf(chunk),-10}{chunk.Length,12}  {chunk.Checksum:x8} {(chunk.IsSound ? "ok" : "MISMATCH")}");
-        if (content.Damage.Count > 0)
+        if (content.Problems.Count > 0)
             return;
         terminal.Out.WriteLine("the snapshot is intact: all checksums match, and the key-value store can be loaded");
         foreach (string name in content.Machines.Names)
@@ -79,7 +79,7 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
         {
             json.WriteStartObject();
             json.WriteString("file", path);
-            json.WriteBoolean("whole", content.Damage.Count == 0);
+            json.WriteBoolean("whole", content.Problems.Count == 0);
             json.WriteNumber("index", content.Verifier.Last.Index);
             json.WriteNumber("term", content.Verifier.Last.Term);
             json.WriteNumber("bytes", content.Verifier.Bytes);
@@ -92,8 +92,8 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             WriteNumberOrNull(json, "sessions", content.Sessions);
             json.WriteString("digest", content.Digest?.ToString("x16", CultureInfo.InvariantCulture));
             json.WriteStartArray("damage");
-            foreach (string damage in content.Damage)
-                json.WriteStringValue(damage);
+            foreach (string corruption in content.Problems)
+                json.WriteStringValue(corruption);
             json.WriteEndArray();
             WriteChunks(json, content, all);
             json.WriteEndObject();

@@ -109,7 +109,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
                 RestoreRejection.Bump => terminal.Fail(ExitCode.UsageError, $"--bump-revision: {rejected.Message}"),
                 RestoreRejection.OfEtcd => terminal.Fail(
                     ExitCode.No, $"{rejected.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
-                RestoreRejection.Damaged or RestoreRejection.Unusable => terminal.Fail(
+                RestoreRejection.Corrupted or RestoreRejection.Unusable => terminal.Fail(
                     ExitCode.No, $"{rejected.File} is corrupted or unusable, so nothing was restored: {rejected.Message}. "
                         + "Run 'dengine snapshot inspect' for details"),
                 _ => throw new InvariantViolationException($"unknown rejection cause {rejected.Cause}"),

@@ -43,7 +43,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
 
     private static void Verify(SnapshotContent content, ImportResult expected)
     {
-        if (content.Damage.Count > 0) throw new InvalidDataException($"the file that was just written cannot be read back: {content.Damage[0]}");
+        if (content.Problems.Count > 0) throw new InvalidDataException($"the file that was just written cannot be read back: {content.Problems[0]}");
         if ((content.Keys, content.Store?.Leases, content.Store?.Revision) != (expected.Keys, expected.Leases, expected.Revision))
         {
             throw new InvalidDataException($"etcd has {expected.Keys} keys and {expected.Leases} leases, "

@@ -8,12 +8,12 @@ namespace DEngine.Core.Tests.Raft.Decisions;
 /// <summary>Covers when a node restores log entries that were lost to corruption (Y5).</summary>
 public sealed class FillDecisionTests
 {
-    private static readonly RaftSetup Damaged = new() { Recovery = RecoveryReason.Damaged, Term = 3 };
+    private static readonly RaftSetup Corrupted = new() { Recovery = RecoveryReason.Damaged, Term = 3 };
 
     [Fact]
     public void A_repair_restores_the_log_and_its_members_and_ends_the_recovery()
     {
-        ScriptedRaft node = Start(Damaged);
+        ScriptedRaft node = Start(Corrupted);
         Entry[] fills = Entries(3, 2, 2);
         Assert.True(node.Raft.TryFill(fills, [MembersEntry(At(3, 5), "1 2 4")], node.Now));
         Assert.Equal(fills, node.Pass().Written.Fills);
@@ -26,7 +26,7 @@ public sealed class FillDecisionTests
     [Fact]
     public void A_repair_replaces_superseded_entries_and_the_membership_that_they_held()
     {
-        ScriptedRaft node = Start(Damaged with { Logged = (3, "1 2") });
+        ScriptedRaft node = Start(Corrupted with { Logged = (3, "1 2") });
         Assert.True(node.Raft.TryFill(Entries(3, 3), Entries(4, 3), node.Now));
         Assert.Equal(("1 1 3 3", 2, "n1 n2 n3"), (Cluster.Terms(node.Raft), node.Raft.DurableIndex, node.Raft.Membership.ToString()));
         Assert.Single(node.Pass().Sync().TimeOut().SentTo<PreVoteRequest>(3));
@@ -42,7 +42,7 @@ public sealed class FillDecisionTests
     [InlineData(5, new long[] { 2, 2 }, 1, null)]
     public void Entries_are_restored_if_they_connect_to_the_log_and_replace_nothing_committed(long first, long[] terms, long committed, string? after)
     {
-        RaftSetup setup = Damaged with { Compacted = 1, Committed = committed };
+        RaftSetup setup = Corrupted with { Compacted = 1, Committed = committed };
         (ScriptedRaft filled, ScriptedRaft extended) = (Start(setup), Start(setup));
         Entry[] entries = Entries(first, terms);
         Assert.Equal(after is not null, filled.Raft.TryFill(entries[..1], entries[1..], filled.Now));
@@ -67,14 +67,14 @@ public sealed class FillDecisionTests
     [Fact]
     public void A_repair_needs_an_entry()
     {
-        ScriptedRaft node = Start(Damaged);
+        ScriptedRaft node = Start(Corrupted);
         Assert.False(node.Raft.TryFill([], Entries(4, 2), node.Now));
     }
 
     [Fact]
     public void A_log_is_not_extended_by_a_piece_of_an_older_term_nor_under_a_leader()
     {
-        ScriptedRaft node = Start(Damaged);
+        ScriptedRaft node = Start(Corrupted);
         node.Raft.TryExtend([.. Entries(3, 1, 1)], node.Now);
         node.HearLeader(3).Raft.TryExtend([.. Entries(4, 2)], node.Now);
         Assert.Equal("1 1 2", Cluster.Terms(node.Raft));

@@ -11,7 +11,7 @@ public sealed class LateWordTests
     [InlineData(true, "1")]
     public void A_corrupt_log_is_extended_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
     {
-        Cluster cluster = Damaged(lost: 2);
+        Cluster cluster = Corrupted(lost: 2);
         if (isAccepted) cluster[1].AcceptLoss();
         cluster[1].Raft.TryExtend([.. Cluster.Entries(2, 1, 1)], cluster.Now);
         Assert.Equal(expected, Cluster.Terms(cluster[1].Raft));
@@ -22,7 +22,7 @@ public sealed class LateWordTests
     [InlineData(true, "1")]
     public void A_gap_is_filled_until_the_loss_is_accepted_and_not_after(bool isAccepted, string expected)
     {
-        Cluster cluster = Damaged(lost: 2);
+        Cluster cluster = Corrupted(lost: 2);
         if (isAccepted) cluster[1].AcceptLoss();
         Assert.Equal(!isAccepted, cluster[1].Raft.TryFill(Cluster.Entries(2, 1), Cluster.Entries(3, 1), cluster.Now));
         Assert.Equal(expected, Cluster.Terms(cluster[1].Raft));
@@ -31,7 +31,7 @@ public sealed class LateWordTests
     [Fact]
     public void A_repair_whose_entries_are_all_in_the_log_ends_the_recovery_and_changes_no_entry()
     {
-        Cluster cluster = Damaged(lost: 0);
+        Cluster cluster = Corrupted(lost: 0);
         Entry[] fills = Cluster.Entries(2, 1);
         Assert.True(cluster[1].Raft.TryFill(fills, Cluster.Entries(3, 1), cluster.Now));
         Assert.Equal(("1 1 1", false), (Cluster.Terms(cluster[1].Raft), cluster[1].Raft.IsRecovering));
@@ -68,7 +68,7 @@ public sealed class LateWordTests
         Assert.True(cluster[2].Raft.IsRecovering);
     }
 
-    private static Cluster Damaged(int lost)
+    private static Cluster Corrupted(int lost)
     {
         var cluster = new Cluster(3, logs: [[1, 1, 1], [1, 1, 1], [1, 1, 1]]);
         cluster[1].RestartWithout(lost, RecoveryReason.Damaged);

@@ -211,16 +211,16 @@ public sealed class SnapshotTests
     public void A_log_that_begins_after_a_gap_is_corrupt()
     {
         var assembly = new LogAssembly(new LogPosition(1, 4));
-        var damage = Assert.Throws<StorageDamagedException>(() => assembly.Add(Cluster.Entry(2, 8)));
-        Assert.Contains("Log entries 5 to 7 are missing", damage.Message, StringComparison.Ordinal);
+        var corruption = Assert.Throws<StorageDamagedException>(() => assembly.Add(Cluster.Entry(2, 8)));
+        Assert.Contains("Log entries 5 to 7 are missing", corruption.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void An_entry_of_an_earlier_term_after_the_snapshot_is_dropped_from_a_corrupt_log_and_is_fatal_in_an_intact_one()
     {
-        var damaged = new LogAssembly(new LogPosition(3, 4), isIncomplete: true);
-        damaged.Add(Cluster.Entry(2, 5));
-        Assert.Equal(new LogPosition(3, 4), damaged.Complete(out bool isDiscarded).Last);
+        var corrupted = new LogAssembly(new LogPosition(3, 4), isIncomplete: true);
+        corrupted.Add(Cluster.Entry(2, 5));
+        Assert.Equal(new LogPosition(3, 4), corrupted.Complete(out bool isDiscarded).Last);
         Assert.True(isDiscarded);
         Assert.Throws<InvariantViolationException>(() => new LogAssembly(new LogPosition(3, 4)).Add(Cluster.Entry(2, 5)));
     }

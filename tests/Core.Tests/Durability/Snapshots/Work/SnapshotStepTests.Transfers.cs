@@ -58,14 +58,14 @@ public sealed partial class SnapshotStepTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_read_without_bytes_releases_its_memory(bool isDamaged)
+    public void A_read_without_bytes_releases_its_memory(bool isCorrupted)
     {
         SnapshotBytes before = SnapshotBytes.Rent(10);
         Span<byte> memory = before.Span;
         before.Release();
-        _storage.OnRead = _ => isDamaged ? throw new StorageDamagedException("It is damaged.") : ISnapshotStorage.ReadGoesOn;
+        _storage.OnRead = _ => isCorrupted ? throw new StorageDamagedException("It is damaged.") : ISnapshotStorage.ReadGoesOn;
         _work.Add(Read(40, 10));
-        Assert.Equal<SnapshotResult>(isDamaged ? new SnapshotResult.Damaged(Read(40, 10), "It is damaged.") : new SnapshotResult.ReadGoesOn(), _work.Step());
+        Assert.Equal<SnapshotResult>(isCorrupted ? new SnapshotResult.Damaged(Read(40, 10), "It is damaged.") : new SnapshotResult.ReadGoesOn(), _work.Step());
         Assert.True(memory.Overlaps(SnapshotBytes.Rent(10).Span));
     }
 

@@ -144,12 +144,12 @@ public sealed partial class SnapshotStepTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_scrub_keeps_its_pace_and_notifies_the_node_only_of_a_snapshot_that_it_must_replace(bool isDamaged)
+    public void The_scrub_keeps_its_pace_and_notifies_the_node_only_of_a_snapshot_that_it_must_replace(bool isCorrupted)
     {
         Assert.Equal(TimeSpan.FromSeconds(61), _work.NextScrubAt);
-        _storage.Found = new ScrubStep(200, EndsPass: false, Damage: "somewhere", DamagedSnapshot: isDamaged ? Sent : default);
+        _storage.Found = new ScrubStep(200, EndsPass: false, Damage: "somewhere", DamagedSnapshot: isCorrupted ? Sent : default);
         Assert.Equal(_storage.Found, _work.Scrub(TimeSpan.FromSeconds(70), out SnapshotResult? result));
-        Assert.Equal(isDamaged ? new SnapshotResult.Scrubbed(_storage.Found) : null, result);
+        Assert.Equal(isCorrupted ? new SnapshotResult.Scrubbed(_storage.Found) : null, result);
         Assert.Equal(("scrub 500", TimeSpan.FromSeconds(72)), (_storage.TakeCalls(), _work.NextScrubAt));
     }
 

@@ -10,7 +10,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
 {
     private readonly HashSet<ArchiveFile> _opened = [];
     private readonly HashSet<ArchiveFile> _deleted = [];
-    private readonly List<ArchiveFinding> _damage = [];
+    private readonly List<ArchiveFinding> _corruptions = [];
     private readonly SortedSet<string> _machines = new(StringComparer.Ordinal);
     private int _fullBackups;
     private long _entries;
@@ -40,7 +40,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         List<string> histories = [.. listing.Histories];
         return new ArchiveReport
         {
-            Findings = [.. listing.Holes.Concat(_damage.Distinct()).OrderBy(finding => (histories.IndexOf(finding.History), finding.FirstRevision))],
+            Findings = [.. listing.Holes.Concat(_corruptions.Distinct()).OrderBy(finding => (histories.IndexOf(finding.History), finding.FirstRevision))],
             FullBackups = _fullBackups,
             Entries = _entries,
             DeletedFiles = _deleted.Count,
@@ -78,13 +78,13 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         }
         catch (MissingKeyException missing)
         {
-            _damage.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, file.History.Id, file.FirstIndex, file.Last.Index, missing.Message));
+            _corruptions.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, file.History.Id, file.FirstIndex, file.Last.Index, missing.Message));
         }
-        catch (InvalidDataException damage)
+        catch (InvalidDataException corruption)
         {
             // The code that reads a backup's content does not know the file's name, so add it.
-            string message = damage.Message.Contains(file.History.Folder, StringComparison.Ordinal) ? damage.Message : $"{file.Name} cannot be used. {damage.Message}";
-            _damage.Add(new ArchiveFinding(ArchiveFindingKind.Damaged, file.History.Id, file.FirstIndex, file.Last.Index, message));
+            string message = corruption.Message.Contains(file.History.Folder, StringComparison.Ordinal) ? corruption.Message : $"{file.Name} cannot be used. {corruption.Message}";
+            _corruptions.Add(new ArchiveFinding(ArchiveFindingKind.Damaged, file.History.Id, file.FirstIndex, file.Last.Index, message));
         }
 
         return false;

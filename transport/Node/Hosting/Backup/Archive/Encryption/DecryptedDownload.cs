@@ -6,8 +6,8 @@ namespace DEngine.Archive;
 /// </summary>
 /// <param name="source">The encrypted stream, positioned after the header. This object takes ownership of it.</param>
 /// <param name="cipher">The file's cipher. This object takes ownership of it.</param>
-/// <param name="damage">Creates the exception for a corrupted file, which names the file.</param>
-internal sealed class DecryptedDownload(Stream source, FileCipher cipher, Func<Exception> damage) : ForwardStream(source)
+/// <param name="createCorruptionError">Creates the exception for a corrupted file, which names the file.</param>
+internal sealed class DecryptedDownload(Stream source, FileCipher cipher, Func<Exception> createCorruptionError) : ForwardStream(source)
 {
     /// <summary>Holds one segment and the first byte of the next one, which shows that the segment is not the last.</summary>
     private readonly byte[] _buffer = new byte[FileCipher.SegmentBytes + FileCipher.TagBytes + 1];
@@ -33,7 +33,7 @@ internal sealed class DecryptedDownload(Stream source, FileCipher cipher, Func<E
         int count = _bytesAhead + Source.ReadAtLeast(_buffer.AsSpan(_bytesAhead), _buffer.Length - _bytesAhead, throwOnEndOfStream: false);
         bool isLast = count < _buffer.Length;
         Memory<byte> segment = _buffer.AsMemory(0, isLast ? count : count - 1);
-        if (!cipher.TryDecrypt(segment.Span, isLast)) throw damage();
+        if (!cipher.TryDecrypt(segment.Span, isLast)) throw createCorruptionError();
         _unread = segment[..^FileCipher.TagBytes];
         (_bytesAhead, _hasEnded) = (1, isLast);
     }
