@@ -24,7 +24,7 @@ internal sealed record CaseResult(LibraryCase Case, IReadOnlyList<Dictionary<Lib
     public IEnumerable<LibrarySystem> Systems => Rounds[0].Keys.Order();
 
     /// <summary>The current build's rate compared with the release's, or null unless both ran.</summary>
-    public SampleComparison? Verdict => Ratio(Rate, LibrarySystem.Today, LibrarySystem.Release) is { } ratio
+    public SampleComparison? Comparison => Ratio(Rate, LibrarySystem.Today, LibrarySystem.Release) is { } ratio
         ? new SampleComparison(ratio, Ratio(Rate, LibrarySystem.Twin, LibrarySystem.Release), LowerIsBetter: false)
         : null;
 

@@ -11,7 +11,7 @@ internal sealed class LibraryReport
     private readonly List<CaseResult> _results = [];
 
     /// <summary>Whether the rate of some case is lower than the release's by more than the tolerance and the noise.</summary>
-    public bool IsWorse => _results.Any(result => result.Verdict?.IsWorse is true);
+    public bool IsWorse => _results.Any(result => result.Comparison?.IsWorse is true);
 
     public void Add(CaseResult result) => _results.Add(result);
 
@@ -34,17 +34,17 @@ internal sealed class LibraryReport
         Console.WriteLine();
         if (_results.Any(result => result.IsDisturbed))
             Console.WriteLine($"WARNING: In the cases marked *, other processes used more than {100 * Sample.OthersShareMax:0}% of the machine.");
-        foreach (CaseResult result in _results) WriteVerdict(result);
+        foreach (CaseResult result in _results) WriteComparison(result);
     }
 
-    private static void WriteVerdict(CaseResult result)
+    private static void WriteComparison(CaseResult result)
     {
-        if (result.Verdict is not { } verdict) return;
-        Console.WriteLine(verdict.IsWorse switch
+        if (result.Comparison is not { } comparison) return;
+        Console.WriteLine(comparison.IsWorse switch
         {
             null => $"{result.Case.Key} is not compared, because it has fewer than {SampleComparison.RoundsMin} rounds.",
-            true => $"WORSE: {result.Case.Key} reaches {verdict.Ratio} of the release's throughput, and the noise is {verdict.Noise:0.00}.",
-            false => $"{result.Case.Key} is not worse than the release; the noise is {verdict.Noise:0.00}.",
+            true => $"WORSE: {result.Case.Key} reaches {comparison.Ratio} of the release's throughput, and the noise is {comparison.Noise:0.00}.",
+            false => $"{result.Case.Key} is not worse than the release; the noise is {comparison.Noise:0.00}.",
         });
     }
 

@@ -39,26 +39,26 @@ internal static class BackupFileChecker
             byte[] flipped = [.. whole];
             flipped[at] ^= (byte)(1 << (int)random.Next(8));
             int length = random.Chance(0.5) ? borders[chunk] : at;
-            Judge(flipped, $"with a flipped bit in byte {at}", ref random);
-            Judge(whole[..length], $"truncated to {length} bytes", ref random);
+            CheckCorruptedCopy(flipped, $"with a flipped bit in byte {at}", ref random);
+            CheckCorruptedCopy(whole[..length], $"truncated to {length} bytes", ref random);
         }
 
-        Judge([.. whole, 0], "with an extra byte after its end", ref random);
+        CheckCorruptedCopy([.. whole, 0], "with an extra byte after its end", ref random);
 
-        void Judge(byte[] corrupted, string how, ref DeterministicRandom random)
+        void CheckCorruptedCopy(byte[] corrupted, string how, ref DeterministicRandom random)
         {
             Backup wrong = backup with { Bytes = corrupted };
-            JudgeUnverified(wrong, how, ref random);
-            JudgeUnrestored(wrong, how, id, createMachine());
+            CheckUnverified(wrong, how, ref random);
+            CheckUnrestored(wrong, how, id, createMachine());
         }
     }
 
-    public static void JudgeUnverified(Backup corrupted, string how, ref DeterministicRandom random)
+    public static void CheckUnverified(Backup corrupted, string how, ref DeterministicRandom random)
     {
         if (Read(corrupted.Bytes, ref random).IsWhole) throw new ViolationException($"BAK {corrupted} verifies {how}");
     }
 
-    public static void JudgeUnrestored(Backup corrupted, string how, SnapshotId id, IStateMachine machine)
+    public static void CheckUnrestored(Backup corrupted, string how, SnapshotId id, IStateMachine machine)
     {
         if (!IsRejected(corrupted.Bytes, id, machine)) throw new ViolationException($"BAK {corrupted} is restored {how}, or leaves files behind");
     }
@@ -66,7 +66,7 @@ internal static class BackupFileChecker
     /// <summary>
     /// Checks that a power loss during a restore leaves the directory with either the complete backup or nothing that a node would use at startup.
     /// </summary>
-    public static void JudgeInterrupted(Backup backup, SimulatedDisk disk)
+    public static void CheckInterrupted(Backup backup, SimulatedDisk disk)
     {
         if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(backup.Bytes)))
             throw new ViolationException($"BAK a power loss during a restore of {backup} leaves a snapshot that is not the backup");

@@ -20,12 +20,12 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// Checks all backups after the run has ended. The cluster restored from the last backup also meets a node of the old cluster, which the old cluster cannot
     /// use afterwards.
     /// </summary>
-    public void JudgeAll()
+    public void CheckAll()
     {
-        for (int number = 0; number < world.Backups.Count; number++) Judge(world.Backups[number], meetsOld: number == world.Backups.Count - 1);
+        for (int number = 0; number < world.Backups.Count; number++) Check(world.Backups[number], meetsOld: number == world.Backups.Count - 1);
     }
 
-    public void Judge(Backup backup, bool meetsOld) => Within(backup, cluster =>
+    public void Check(Backup backup, bool meetsOld) => Within(backup, cluster =>
     {
         DeterministicRandom random = NextStream();
         cluster.CheckCorruptedFiles();
@@ -61,7 +61,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// <param name="lacksReplies">
     /// Whether the restore tool ran without a service's code, in which case the sessions record that service's calls as deferred.
     /// </param>
-    public void JudgeState(Backup backup, bool lacksReplies) => Within(backup, cluster =>
+    public void CheckState(Backup backup, bool lacksReplies) => Within(backup, cluster =>
     {
         for (int position = 0; position < cluster.VoterCount; position++) cluster.Restore(position);
         cluster.StartAlone(0, lacksReplies);

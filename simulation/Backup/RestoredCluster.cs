@@ -51,7 +51,7 @@ internal sealed class RestoredCluster
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileChecker.Verify(backup, ref _random);
-        LevelChecker.JudgeBackup(backup.Bytes, backup.Entries[^1]);
+        LevelChecker.CheckBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.CreateOtherCluster(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
@@ -102,7 +102,7 @@ internal sealed class RestoredCluster
             disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
         }
 
-        BackupFileChecker.JudgeInterrupted(_backup, disk);
+        BackupFileChecker.CheckInterrupted(_backup, disk);
         _world.Nodes[position].Disk.ReplaceWith(disk);
     }
 
@@ -110,7 +110,7 @@ internal sealed class RestoredCluster
     public void StartRestored(int position)
     {
         Start(position);
-        JudgeState(position, lacksReplies: false);
+        CheckState(position, lacksReplies: false);
     }
 
     /// <summary>
@@ -126,7 +126,7 @@ internal sealed class RestoredCluster
             throw new ViolationException($"BAK {started.Id} is restored, but its state machine does not start running: {Phases.Describe(_world)}");
 
         // If the node is the only voter, it may have applied further entries in the meantime.
-        if (started.Node!.AppliedIndex <= _backup.Last.Index) JudgeState(position, lacksReplies);
+        if (started.Node!.AppliedIndex <= _backup.Last.Index) CheckState(position, lacksReplies);
     }
 
     public void Start(int position)
@@ -184,7 +184,7 @@ internal sealed class RestoredCluster
         return _world.Nodes[position].Copy();
     }
 
-    private void JudgeState(int position, bool lacksReplies)
+    private void CheckState(int position, bool lacksReplies)
     {
         if (_world.Nodes[position].Node is not { } node || node.AppliedIndex != _backup.Last.Index)
             throw new ViolationException($"BAK n{position + 1} is restored, but does not start with the backup: {Phases.Describe(_world)}");

@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace DEngine.Simulation.Checking;
 
-internal enum ConfigurationVerdict
+internal enum ConfigurationAddResult
 {
     New,
     Known,
@@ -36,7 +36,7 @@ internal sealed class ConfigurationTable(int configurationsMax, OptionalSets set
     /// <param name="used">The optional steps used.</param>
     /// <param name="base">The start of the window, in 64-bit words. Every required step whose index is below 64 times this value is placed.</param>
     /// <param name="window">A bitmap of the placed steps from the start of the window, up to the last nonzero word.</param>
-    public ConfigurationVerdict TryAdd(ulong hash, int state, int used, int @base, ReadOnlySpan<ulong> window)
+    public ConfigurationAddResult TryAdd(ulong hash, int state, int used, int @base, ReadOnlySpan<ulong> window)
     {
         hash = Mixing.Mix(hash ^ ((ulong)(uint)state << 20));
         for (int i = _buckets[Bucket(hash)] - 1; i >= 0; i = _entries[i].Next)
@@ -45,13 +45,13 @@ internal sealed class ConfigurationTable(int configurationsMax, OptionalSets set
             if (entry.Hash == hash && entry.State == state && entry.Base == @base
                 && _words.AsSpan(entry.Start, entry.Length).SequenceEqual(window) && sets.IsSubset(entry.Used, used))
             {
-                return ConfigurationVerdict.Known;
+                return ConfigurationAddResult.Known;
             }
         }
 
         long wordsMax = Math.Min((long)configurationsMax * WordsPerConfigurationMax, Array.MaxLength / 2);
         if (_count >= configurationsMax || _wordCount + window.Length + sets.Words > wordsMax)
-            return ConfigurationVerdict.Full;
+            return ConfigurationAddResult.Full;
 
         Reserve(window.Length);
         window.CopyTo(_words.AsSpan(_wordCount));
@@ -60,7 +60,7 @@ internal sealed class ConfigurationTable(int configurationsMax, OptionalSets set
         _wordCount += window.Length;
         bucket = ++_count;
         Total++;
-        return ConfigurationVerdict.New;
+        return ConfigurationAddResult.New;
     }
 
     /// <summary>Removes all configurations. Called when the search has passed a point to which it never backtracks.</summary>

@@ -123,23 +123,23 @@ internal sealed partial class LinearizationSearch
 
         int word = first / WordBits;
         int length = Math.Max(0, (_highest / WordBits) - word + 1);
-        ConfigurationVerdict verdict = _highest < 0
+        ConfigurationAddResult addResult = _highest < 0
             ? _memory.TryAdd(0, _state, _used, 0, [])
             : _memory.TryAdd(_placedHash, _state, _used, word, _placed.AsSpan(word, length));
-        switch (verdict)
+        switch (addResult)
         {
-            case ConfigurationVerdict.Full:
+            case ConfigurationAddResult.Full:
                 return false;
-            case ConfigurationVerdict.Known:
+            case ConfigurationAddResult.Known:
                 Restore(orderStart);
                 return true;
-            case ConfigurationVerdict.New:
+            case ConfigurationAddResult.New:
                 int movesStart = _moves.Count;
                 FindMoves();
                 _stack.Add(new Frame(orderStart, movesStart, movesStart, _moves.Count, _state, _used, _highest));
                 return true;
             default:
-                throw new InvalidOperationException($"no such verdict: {verdict}");
+                throw new InvalidOperationException($"no such verdict: {addResult}");
         }
     }
 

@@ -63,7 +63,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         if (plan.IsForming) SendBatchAfterSlowCommands(first[0]);
         CheckTerm();
         Phases.CompareDigests(world);
-        world.Machine.JudgeContexts();
+        world.Machine.CheckContexts();
         return Ending.StuckIf(Phases.CheckHistory(world));
     }
 

@@ -35,7 +35,7 @@ internal sealed class CorruptedSnapshotChecker
     }
 
     /// <summary>Checks a snapshot chunk that a node sends.</summary>
-    public void JudgeChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
+    public void CheckChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
         string file = FileOf(chunk.Snapshot.Last);
         _offered.Add((node, file));
@@ -53,7 +53,7 @@ internal sealed class CorruptedSnapshotChecker
     /// <param name="node">The node that scrubbed its snapshots.</param>
     /// <param name="before">The files before the scrub step.</param>
     /// <param name="after">The files after the scrub step.</param>
-    public static void JudgeFind(NodeId node, IEnumerable<string> before, IEnumerable<string> after)
+    public static void CheckAfterScrub(NodeId node, IEnumerable<string> before, IEnumerable<string> after)
     {
         string? newest = before.Where(file => file.EndsWith(".snap", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         if (newest is not null && !after.Contains(newest, StringComparer.Ordinal))

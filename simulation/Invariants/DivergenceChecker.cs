@@ -58,7 +58,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// Checks that no divergence remains at the end of a run. By then, all nodes have long since applied everything, and digests have been due for comparison
     /// several times. A removed node is no longer compared.
     /// </summary>
-    public void JudgeEnd(SimulatedWorld world)
+    public void CheckEnd(SimulatedWorld world)
     {
         if (!world.CanCompareDigests) return;
         foreach (SimulatedNode node in world.Nodes)

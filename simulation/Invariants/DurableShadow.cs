@@ -236,7 +236,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </summary>
     public void OnRecovered(NodeId node, NodeRecovery recovery)
     {
-        JudgeHardState(node, recovery.HardState);
+        CheckHardState(node, recovery.HardState);
         long reached = Math.Max(recovery.Snapshot.Last.Index, recovery.Log.LastIndex);
 
         // The process may have ended while it was setting corrupted data aside, and the loss is recorded before that. Alternatively, a power loss may have
@@ -248,8 +248,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         _regained.Clear();
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {
-            JudgeLog(node, recovery);
-            if (SaysRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) JudgeReturn(node, recovery);
+            CheckLog(node, recovery);
+            if (SaysRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) CheckEntriesRegained(node, recovery);
             else if (_hasStarted) CheckOrder(node, recovery);
             IsIncomplete = false;
             SaysRecovering = false;
@@ -276,7 +276,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         HardState = recovery.HardState;
     }
 
-    private void JudgeHardState(NodeId node, HardState recovered)
+    private void CheckHardState(NodeId node, HardState recovered)
     {
         if (recovered.Term > HardState.Term || (recovered.Term == HardState.Term && recovered.VotedFor == HardState.VotedFor)) return;
         if (HardState.VotedFor.IsNone && recovered.Term == HardState.Term) return;
@@ -286,12 +286,12 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// <summary>
     /// Checks that the node has every entry that it had before. This is required when a startup ends a recovery by itself because a lost file is back.
     /// </summary>
-    private void JudgeReturn(NodeId node, NodeRecovery recovery)
+    private void CheckEntriesRegained(NodeId node, NodeRecovery recovery)
     {
         if (FindMissing(recovery.Log) is { } missing) throw new ViolationException($"DUR {node} ends its recovery at startup, but lacks entry {missing}");
     }
 
-    private void JudgeLog(NodeId node, NodeRecovery recovery)
+    private void CheckLog(NodeId node, NodeRecovery recovery)
     {
         // A log that ends before the snapshot, or conflicts with it, has been superseded by the snapshot.
         LogPosition snapshot = recovery.Snapshot.Last;

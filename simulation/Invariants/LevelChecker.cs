@@ -29,7 +29,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
     /// <summary>
     /// Checks that a backup declares at least the level of its last entry, so that an older release rejects it. Every release can read the first level.
     /// </summary>
-    public static void JudgeBackup(ReadOnlySpan<byte> file, in Entry last)
+    public static void CheckBackup(ReadOnlySpan<byte> file, in Entry last)
     {
         FeatureLevel said = SnapshotFormat.LevelIn(file);
         if (said < last.Stamp.Level && last.Stamp.Level > FeatureLevel.First)
@@ -71,7 +71,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
         foreach (ref readonly Entry entry in batch.Entries)
         {
             // Preset entries and hand-made frames have no level.
-            if (entry.Stamp.Level != FeatureLevel.None && _levels.TryAdd(entry.Position, entry.Stamp.Level)) JudgeNew(node, entry);
+            if (entry.Stamp.Level != FeatureLevel.None && _levels.TryAdd(entry.Position, entry.Stamp.Level)) CheckNewEntry(node, entry);
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
     /// Checks that a node supports the level of its last entry. Levels never decrease along a log, so that entry covers everything that the node holds, applies
     /// or has skipped through a snapshot.
     /// </summary>
-    public void JudgeEnd(NodeId node, LogPosition last, FeatureLevel known)
+    public void CheckEnd(NodeId node, LogPosition last, FeatureLevel known)
     {
         if (known < Highest && _levels.GetValueOrDefault(last) > known)
             throw new ViolationException($"LVL {node} supports level {known}, but its log goes up to {last} of level {_levels[last]}");
@@ -100,7 +100,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
         return command;
     }
 
-    private void JudgeNew(NodeId leader, in Entry entry)
+    private void CheckNewEntry(NodeId leader, in Entry entry)
     {
         FeatureLevel level = entry.Stamp.Level;
         if (level > Highest) Highest = level;

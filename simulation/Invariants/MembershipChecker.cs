@@ -28,7 +28,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         foreach (ref readonly Entry entry in batch.Entries)
         {
             if (entry.Kind != EntryKind.Membership || !node.Raft.IsLeader || entry.Term != node.Raft.Term) continue;
-            JudgeChange(position, node.Raft, entry);
+            CheckChange(position, node.Raft, entry);
         }
     }
 
@@ -92,13 +92,13 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         bool hasCommitted = raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed == raft.Term;
         if (raft.IsLeader && hasCommitted && raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsVoter(node.Id))
             throw new ViolationException($"MEM {node.Id} continues to lead in term {raft.Term}; the members have long been {raft.Membership}");
-        if (raft.IsLeader) JudgeDirectories(raft);
+        if (raft.IsLeader) CheckDirectories(raft);
         if (raft.IsRecovering || checker.MembershipIn(raft.Log) is not { } known || known.Membership.Equals(raft.Membership)) return;
         throw new ViolationException($"MEM {node.Id} considers the members to be {raft.Membership}, but its log has, at {known.Position}, {known.Membership}");
     }
 
     /// <summary>Checks that a leader tracks each member only on the directory that the membership records, and not on an earlier one (Z4).</summary>
-    private static void JudgeDirectories(RaftNode leader)
+    private static void CheckDirectories(RaftNode leader)
     {
         foreach (PeerProgress peer in leader.Peers)
         {
@@ -116,7 +116,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         leader.Log.TryTermAt(entry.Index - 1, out long term) && term < entry.Term && before.History.IsFormed && before.History.Branch != next.History.Branch
         && before.History.Root == next.History.Root && before.Members.SequenceEqual(next.Members);
 
-    private void JudgeChange(int position, RaftNode leader, in Entry entry)
+    private void CheckChange(int position, RaftNode leader, in Entry entry)
     {
         Membership before = leader.MembershipAt(entry.Index - 1);
         Membership next = leader.MembershipAt(entry.Index);
@@ -138,7 +138,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
             throw new ViolationException($"MEM {leader.Id} changes {lost} in the membership entry at {entry.Position}, from {before} to {next}");
         foreach (ref readonly Member member in next.Members)
         {
-            if (HasVote(member) && !before.IsVoter(member.Id)) JudgePromotion(leader, member, entry.Position);
+            if (HasVote(member) && !before.IsVoter(member.Id)) CheckPromotion(leader, member, entry.Position);
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     /// Checks that a promoted node has the leader's log as of the promotion, except for the lag that a learner is allowed, in entries or in time (thesis
     /// §4.2.1).
     /// </summary>
-    private void JudgePromotion(RaftNode leader, in Member promoted, LogPosition at)
+    private void CheckPromotion(RaftNode leader, in Member promoted, LogPosition at)
     {
         long owed = at.Index - 1 - learnerLagMax;
         while (owed > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[owed].Stamp.Time < leader.Options.CatchUpTime) owed--;

@@ -45,8 +45,8 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
         if (target == node.Id) throw new ViolationException($"WIRE {node.Id} sends a {kind} to itself, which is never delivered");
         if (!IsPromise(kind)) return;
-        var judge = new MessageChecker(this, node, position, target);
-        if (_decoder.DecodePeerMessage(frame, ref judge) is var error and not DecodeError.None)
+        var messageChecker = new MessageChecker(this, node, position, target);
+        if (_decoder.DecodePeerMessage(frame, ref messageChecker) is var error and not DecodeError.None)
             throw new ViolationException($"WIRE {node.Id} sends a frame that cannot be decoded: {error}");
     }
 
@@ -94,10 +94,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
     private DurableShadow DiskOf(int position) => checker.DiskOf(position);
 
-    private void JudgeChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => corruptedSnapshots.JudgeChunk(node.Id, chunk, bytes);
+    private void CheckChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => corruptedSnapshots.CheckChunk(node.Id, chunk, bytes);
 
     /// <summary>Checks that what a node supplies to repair a gap is exactly what precedes the entry after the gap (Y5).</summary>
-    private void JudgeFill(Node node, in FillAnswer response, ReadOnlySpan<Entry> entries)
+    private void CheckRepairResponse(Node node, in FillAnswer response, ReadOnlySpan<Entry> entries)
     {
         _limits.OnEntries(node, entries);
         if (entries.IsEmpty && !response.KnowsPrevious) return;
@@ -124,7 +124,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
                 case SnapshotChunk m: OnSnapshotChunk(m, attachment.Bytes); break;
                 case DigestNotice m: OnDigestNotice(m); break;
                 case DigestReport m: OnDigestReport(m); break;
-                case FillAnswer m: owner.JudgeFill(node, m, attachment.Entries); break;
+                case FillAnswer m: owner.CheckRepairResponse(node, m, attachment.Entries); break;
             }
         }
 
@@ -178,7 +178,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         private void OnSnapshotChunk(in SnapshotChunk message, ReadOnlySpan<byte> bytes)
         {
             WitnessChecker.OnChunk(node.Raft, target, message);
-            if (node.Raft.ProgressOf(target) is not { IsWitness: true }) owner.JudgeChunk(node, message, bytes);
+            if (node.Raft.ProgressOf(target) is not { IsWitness: true }) owner.CheckChunk(node, message, bytes);
             owner._limits.OnChunk(node, bytes.Length);
         }
 

@@ -33,11 +33,11 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
         _hasChanged[position] = false;
-        JudgeClaim(position, node, recovery, hasLostPower, isCorrupted, corruptionKind);
+        CheckClaim(position, node, recovery, hasLostPower, isCorrupted, corruptionKind);
     }
 
     /// <summary>Checks that any loss which a node reports at startup could really have happened.</summary>
-    public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isCorrupted, PastCorruption corruptionKind)
+    public void CheckClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isCorrupted, PastCorruption corruptionKind)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
@@ -73,7 +73,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         {
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
                 disk.IsLossAccepted = true;
-                JudgeLoss(position, node, log, happened);
+                CheckLoss(position, node, log, happened);
                 excuses.Losses.OnAccepted(log, isRequestedByAdmin: happened.Stage == RecoveryStage.LossOrdered);
                 break;
             case RecoveryStage.Filled:
@@ -82,7 +82,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
                 disk.OnRecoveryEnded();
                 break;
             case RecoveryStage.Ended:
-                if (!disk.IsLossAccepted && directory is { } own && checker.IsVoter(own)) JudgeEnd(disk, node, log);
+                if (!disk.IsLossAccepted && directory is { } own && checker.IsVoter(own)) CheckEnd(disk, node, log);
                 if (disk.IsLossAccepted && log.Last < happened.Required)
                 {
                     throw new ViolationException(
@@ -95,7 +95,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         }
     }
 
-    private void JudgeLoss(int position, NodeId node, RaftLog log, RecoveryEvent happened)
+    private void CheckLoss(int position, NodeId node, RaftLog log, RecoveryEvent happened)
     {
         // Other nodes may have accepted the same loss during this node's incarnation, and may have recovered by now.
         bool isKnown = _accepted++ > _acceptedBefore[position];
@@ -124,7 +124,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     /// Checks that a node that participates again has regained every committed entry that it had, because its acknowledgment may have been counted for that
     /// entry (Y1).
     /// </summary>
-    private void JudgeEnd(DurableShadow disk, NodeId node, RaftLog log)
+    private void CheckEnd(DurableShadow disk, NodeId node, RaftLog log)
     {
         for (long index = log.Base.Index + 1; index <= checker.CommittedCount; index++)
         {

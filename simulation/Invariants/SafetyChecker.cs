@@ -212,15 +212,15 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Checks the Log Matching property for entries that a node has appended. They are in its log, but not yet durable.</summary>
     public void OnAppended(Node node, PersistBatch batch)
     {
-        foreach (Entry fill in batch.Fills) JudgeEntry(node, fill);
-        foreach (ref readonly Entry entry in batch.Entries) JudgeEntry(node, entry);
-        if (batch.TruncateFrom is { } from && IsGivenUp!(node.Id)) JudgeTruncation(node, from);
+        foreach (Entry fill in batch.Fills) CheckEntry(node, fill);
+        foreach (ref readonly Entry entry in batch.Entries) CheckEntry(node, entry);
+        if (batch.TruncateFrom is { } from && IsGivenUp!(node.Id)) CheckTruncation(node, from);
     }
 
     /// <summary>
     /// Checks that a node keeps committed entries that the cluster discarded while the node was unreachable, because it may have the only copy (Y7).
     /// </summary>
-    private void JudgeTruncation(Node node, long from)
+    private void CheckTruncation(Node node, long from)
     {
         RaftLog log = node.Raft.Log;
         DurableShadow disk = Disks[(int)node.Id.Value - 1];
@@ -238,7 +238,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         committed.Index < log.Base.Index ? branches.Of(log.Base).Contains(committed) : log.Contains(committed);
 
     /// <summary>Checks that each entry read back from a disk is, byte for byte, what was appended at that position.</summary>
-    private void JudgeContent(NodeId node, RaftLog log)
+    private void CheckContent(NodeId node, RaftLog log)
     {
         for (long index = log.FirstIndex; index <= log.LastIndex; index++)
         {
@@ -252,7 +252,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     private static EntryIdentity IdentityOf(in Entry entry, long previousTerm) =>
         new(entry.Kind, Crc32C.Compute(entry.Payload.Span), entry.Payload.Length, previousTerm);
 
-    private void JudgeEntry(Node node, in Entry entry)
+    private void CheckEntry(Node node, in Entry entry)
     {
         // The preceding entry may be in a snapshot by now. Its term is then that of the committed entry at that index.
         if (!node.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm) && entry.Index > 1)
@@ -294,9 +294,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Checks what a starting node recovered from its disk, and forgets the volatile state that the node may forget too.</summary>
     public void OnRecovered(int position, NodeId node, NodeRecovery recovery)
     {
-        JudgeBase(node, recovery.Snapshot.Last);
-        JudgeBase(node, recovery.Log.Base);
-        JudgeContent(node, recovery.Log);
+        CheckBase(node, recovery.Snapshot.Last);
+        CheckBase(node, recovery.Log.Base);
+        CheckContent(node, recovery.Log);
         Disks[position].OnRecovered(node, recovery);
         _seen[position] = new Seen(_seen[position].Term, 0, 0);
     }
@@ -304,12 +304,12 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Records that a snapshot is durable on a node, which has either written or received it.</summary>
     public void OnSnapshot(int position, NodeId node, SnapshotId snapshot, bool isOwn)
     {
-        JudgeBase(node, snapshot.Last);
+        CheckBase(node, snapshot.Last);
         Disks[position].OnSnapshot(snapshot.Last, isOwn);
     }
 
     /// <summary>Checks that the last entry of a snapshot, or the base of a log, is the entry that all nodes consider committed at that index.</summary>
-    private void JudgeBase(NodeId node, LogPosition last)
+    private void CheckBase(NodeId node, LogPosition last)
     {
         if (branches.Contains(last)) return;
         if (last.Index > Committed.Count) throw new ViolationException($"SNAP {node} has dropped entries up to {last}; only {Committed.Count} are committed");
@@ -336,7 +336,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
             throw new ViolationException($"CT {node.Id} leads term {term} and has committed up to {raft.CommitIndex}, an entry of term {committed}");
         }
 
-        if (raft.Log.Base.Index > seen.Commit) JudgeBase(node.Id, raft.Log.Base);
+        if (raft.Log.Base.Index > seen.Commit) CheckBase(node.Id, raft.Log.Base);
         for (long index = Math.Max(seen.Commit, raft.Log.Base.Index) + 1; index <= raft.CommitIndex; index++) OnCommitted(node, raft.Log[index]);
         seen = new Seen(Disks[position].HardState.Term, raft.CommitIndex, node.AppliedIndex);
     }
@@ -358,7 +358,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         var previous = new LogPosition(term, position.Index - 1);
         if (!branches.Contains(previous)) throw new ViolationException($"CI {node.Id} committed {position} before its predecessor");
         CommittedStates branch = previous == branches.Current.Last ? branches.Current : BranchOff(node, previous, position);
-        JudgeQuorum(node, entry);
+        CheckQuorum(node, entry);
         branches.Add(branch, entry);
         _committedInTerm.Add(position, node.Raft.Term);
         commands.Rejections.OnCommitted(position, hasEffect: branch.At(position.Index).Outcome.Status == ModelOutcome.Applied);
@@ -384,7 +384,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     }
 
     /// <summary>Checks that a quorum durably holds an entry that a node has committed.</summary>
-    private void JudgeQuorum(Node node, Entry entry)
+    private void CheckQuorum(Node node, Entry entry)
     {
         LogPosition position = entry.Position;
         if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;

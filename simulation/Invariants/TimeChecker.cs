@@ -38,14 +38,14 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     public void Look(SimulatedNode node, TimeSpan at)
     {
         RaftNode raft = node.Node!.Raft;
-        if (raft.IsLeader) JudgeReign(node, raft, at);
+        if (raft.IsLeader) CheckLeadershipTerm(node, raft, at);
 
         // A node tracks the time only of the leader whose entry is the last in its log, and does not recover an earlier leader's time if that entry is
         // truncated.
         if (_heard[node.Position].Term != raft.Log.Last.Term) _heard[node.Position] = default;
     }
 
-    private void JudgeReign(SimulatedNode node, RaftNode raft, TimeSpan at)
+    private void CheckLeadershipTerm(SimulatedNode node, RaftNode raft, TimeSpan at)
     {
         if (!_reigns.TryGetValue(raft.Term, out LeadershipTerm? reign) || reign.Leader != (node.Position, node.Life))
         {
@@ -55,7 +55,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         }
 
         reign.RoundStarts.TryAdd(raft.Round, at);
-        for (; reign.NextIndex <= raft.Log.LastIndex; reign.NextIndex++) JudgeEntry(node, raft.Log[reign.NextIndex], at);
+        for (; reign.NextIndex <= raft.Log.LastIndex; reign.NextIndex++) CheckEntry(node, raft.Log[reign.NextIndex], at);
     }
 
     /// <summary>Records a heartbeat that a node has processed.</summary>
@@ -79,7 +79,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private Heard HeardBy(SimulatedNode node, long term) => _heard[node.Position] is var heard && heard.Life == node.Life && heard.Term == term ? heard : default;
 
-    private void JudgeEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
+    private void CheckEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
     {
         leader.Node!.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm);
         bool isFirst = previousTerm != entry.Term, isKnown = _entries.TryGetValue(new LogPosition(previousTerm, entry.Index - 1), out Written previous);
@@ -90,17 +90,17 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             throw new ViolationException(
                 $"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has really elapsed since an earlier entry");
         }
-        if (isFirst) JudgeLoss(leader, entry, previousTerm);
+        if (isFirst) CheckLoss(leader, entry, previousTerm);
         if (plan.Machine is { IsService: true }) _commandTimes[(entry.Index, entry.Stamp.Time)] = at;
 
         RecordedDate? recorded = RecordedDate.In(entry);
         if (recorded is null && entry.Stamp.Level >= FeatureLevel.Fourth && (isFirst || (isKnown && previous.Date is null)))
             throw new ViolationException($"TIME {leader.Id} appends {entry} without a date");
-        if (recorded is { } date && (isKnown || entry.Index == 1)) JudgeDate(leader, entry, date, previous.Date, at);
+        if (recorded is { } date && (isKnown || entry.Index == 1)) CheckDate(leader, entry, date, previous.Date, at);
         _entries[entry.Position] = new Written(Math.Min(leadMs, leadMsMax), recorded ?? previous.Date);
     }
 
-    private void JudgeLoss(SimulatedNode leader, in Entry first, long previousTerm)
+    private void CheckLoss(SimulatedNode leader, in Entry first, long previousTerm)
     {
         Heard own = HeardBy(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
         Heard heard = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
@@ -114,7 +114,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         }
     }
 
-    private void JudgeDate(SimulatedNode leader, in Entry entry, RecordedDate date, RecordedDate? before, TimeSpan at)
+    private void CheckDate(SimulatedNode leader, in Entry entry, RecordedDate date, RecordedDate? before, TimeSpan at)
     {
         long dateMs = date.DateMsAt(entry.Stamp.Time), trueMs = WallClocks.TrueDateMsAt(at);
         ReadOnlySpan<NodeId> voters = leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters;

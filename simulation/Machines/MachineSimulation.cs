@@ -132,11 +132,11 @@ public sealed class MachineSimulation
 
         Action<Applied<IStateMachine, byte[], byte[]>> CreateModel()
         {
-            Action<ServiceStep<TState>>? judge = model?.Invoke();
+            Action<ServiceStep<TState>>? check = model?.Invoke();
             return applied =>
             {
                 (object? command, object? reply, string? failure) = codec.Decode(applied.Command, applied.Reply);
-                if (failure is null) judge?.Invoke(StepOf(applied, command!, reply));
+                if (failure is null) check?.Invoke(StepOf(applied, command!, reply));
                 else if (!mayThrow) throw new InvalidOperationException($"The handler threw {failure}. If that is intended, pass mayThrow: true.");
             };
         }
@@ -194,7 +194,7 @@ public sealed class MachineSimulation
 
         Action<Applied<IStateMachine, byte[], byte[]>> CreateModel()
         {
-            Action<Applied<TState, object, object?>>? judge = model?.Invoke();
+            Action<Applied<TState, object, object?>>? check = model?.Invoke();
             return applied =>
             {
                 (object? command, object? reply, Exception? failure, bool reachedHandler) = database.Decode(applied.State, applied.Command, applied.Reply);
@@ -205,7 +205,7 @@ public sealed class MachineSimulation
                 }
 
                 database.Verify(applied.State, applied.Context);
-                if (command is not null && failure is null) judge?.Invoke(applied.As(command, reply, database.StateOf(applied.State)));
+                if (command is not null && failure is null) check?.Invoke(applied.As(command, reply, database.StateOf(applied.State)));
             };
         }
 
@@ -238,12 +238,12 @@ public sealed class MachineSimulation
         JsonStateMachine<TState, TCommand, TReply> codec = create();
         MachineSimulation ofBytes = OfBytes(create, dice => codec.Encode(workload(dice)), () =>
         {
-            Action<Applied<TState, TCommand, TReply>>? judge = model?.Invoke();
+            Action<Applied<TState, TCommand, TReply>>? check = model?.Invoke();
             return applied =>
             {
                 TReply? reply = codec.DecodeReply(applied.Reply, out string? failure);
                 if (failure is null)
-                    judge?.Invoke(applied.As(codec.Decode(applied.Command), reply!, applied.State.State));
+                    check?.Invoke(applied.As(codec.Decode(applied.Command), reply!, applied.State.State));
                 else if (!mayThrow)
                     throw new InvalidOperationException($"Apply threw {failure}. If that is intended, pass mayThrow: true.");
             };
@@ -304,8 +304,8 @@ public sealed class MachineSimulation
     {
         var own = new MachineDefinition(create, dice => Draw(() => workload(dice)), () =>
         {
-            Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
-            return applied => judge?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
+            Action<Applied<TMachine, byte[], byte[]>>? check = model?.Invoke();
+            return applied => check?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
         });
         return new(own, applied => new(applied.Command, applied.Reply, Failure: null));
     }

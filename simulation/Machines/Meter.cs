@@ -30,7 +30,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     private int _commandsToMishap;
 
     /// <summary>The variant in which nodes are upgraded and rolled back, and the state machine has no other faults.</summary>
-    public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Judge) { CreateOld = () => new Meter(1) };
+    public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Check) { CreateOld = () => new Meter(1) };
 
     /// <summary>The variant in which, in addition, some commands fail on every node, and individual nodes have faults of their own.</summary>
     public static MachineDefinition Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Draw(dice)], MayFail = true };
@@ -75,7 +75,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
 
     private static byte Draw(Dice dice) => dice.Next(6) == 0 ? NewCommand : (byte)('a' + dice.Next(26));
 
-    private static void Judge(Applied<IStateMachine, byte[], byte[]> applied)
+    private static void Check(Applied<IStateMachine, byte[], byte[]> applied)
     {
         if (applied.Command is [NewCommand] && applied.Context.Version < 2 && applied.Context.Level >= FeatureLevel.Second)
             throw new InvalidOperationException($"a command of version 2 has entered the log under version {applied.Context.Version}");

@@ -100,7 +100,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
             KeptCommand? kept = entry is null ? null : _service!.Ran ?? dropped;
             if (kept is not null) command = CallText.Write(kept);
             var taken = new ReferenceStep(step.Context, command ?? [], reply.WrittenSpan.ToArray(), [.. _emitted], DigestOf(machine));
-            if (command is not null) Judge(taken, kept, entry as ServiceCommand.Resolve, storedBefore);
+            if (command is not null) Check(taken, kept, entry as ServiceCommand.Resolve, storedBefore);
             if (entry is ServiceCommand.Call) _calls.Add(Encoding.Latin1.GetString(step.Bytes.Span), taken);
             _steps.Add(taken);
             _indexes.Add(step.Index);
@@ -144,7 +144,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         Applied<IStateMachine, byte[], byte[]> applied = Describe(context, text, reply.WrittenSpan.ToArray()) with { IsQuery = true };
         try
         {
-            Judge(applied);
+            Check(applied);
             return applied.Reply;
         }
         catch (Exception wrong) when (wrong is not OutOfMemoryException)
@@ -190,10 +190,10 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         else (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, context);
     }
 
-    private void Judge(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? adminRequest, int storedBefore)
+    private void Check(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? adminRequest, int storedBefore)
     {
         byte[] reply = kept is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
-        Judge(Describe(taken.Context, taken.Command, reply) with
+        Check(Describe(taken.Context, taken.Command, reply) with
         {
             Events = taken.Events,
             StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.EmittedType(stored.Name).Format.Read(stored.Json.Span)!)],
@@ -209,7 +209,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         Outside = outside,
     };
 
-    private void Judge(Applied<IStateMachine, byte[], byte[]> applied)
+    private void Check(Applied<IStateMachine, byte[], byte[]> applied)
     {
         model(applied);
         _applied.Add(applied);

@@ -288,9 +288,9 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// Checks at the end of a run that each command was applied once and received the term and time of its entry, and that a service also received the right
     /// caller.
     /// </summary>
-    public void JudgeContexts()
+    public void CheckContexts()
     {
-        Second?.JudgeContexts();
+        Second?.CheckContexts();
         Proposals.CheckLog();
         foreach (ApplyContext context in _steps.Values.Select(step => step.Context).OrderBy(PositionOf))
         {
@@ -300,7 +300,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
                 throw new ViolationException($"OWN {entry} of {entry.Stamp} was applied with {context}");
             if (_steps[PositionOf(context)] is { Kind: StepKind.Service, IsBatch: false })
-                CallerChecker.Judge(context, branches.Of(PositionOf(context)).At(context.Index));
+                CallerChecker.Check(context, branches.Of(PositionOf(context)).At(context.Index));
         }
     }
 

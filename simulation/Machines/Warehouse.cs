@@ -14,7 +14,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     private Warehouse(MachineForms forms = default)
         : base(new Stock(ImmutableSortedDictionary<int, int>.Empty, [])) => PieceBytes = forms.JsonPieceBytes(48);
 
-    public static MachineDefinition Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
+    public static MachineDefinition Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Check);
 
     /// <summary>Returns whether a reply, as a session keeps it, reports that the command has thrown.</summary>
     public static bool IsFailure(ReadOnlyMemory<byte> kept) =>
@@ -36,7 +36,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     {
         var movement = new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht"));
         byte[] command = new Warehouse().Encode(movement);
-        WarehouseModel.JudgeEncoded(movement, command);
+        WarehouseModel.CheckEncoded(movement, command);
         return dice.Next(10) == 0 ? command[..^1] : command;
     }
 

@@ -17,13 +17,13 @@ internal sealed class WarehouseModel
     private ulong? _digest;
 
     /// <summary>Checks that an encoded command has a valid checksum, and omits a parameter that has its default value.</summary>
-    public static void JudgeEncoded(Warehouse.Movement movement, byte[] command)
+    public static void CheckEncoded(Warehouse.Movement movement, byte[] command)
     {
         if (!IsWhole(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))
             throw new ViolationException($"MODEL {movement} is encoded as {MachineDefinition.Escape(command)}");
     }
 
-    public void Judge(Applied<IStateMachine, byte[], byte[]> applied)
+    public void Check(Applied<IStateMachine, byte[], byte[]> applied)
     {
         string expected = Apply(applied.Command, applied.Context.Index);
         if (Encoding.UTF8.GetString(applied.Reply) != expected) throw new InvalidOperationException($"the model says {expected}");

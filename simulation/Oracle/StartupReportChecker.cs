@@ -23,13 +23,13 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
         LogRecovery report = found.Storage;
         if (found.Log.LastIndex > found.Log.Base.Index && report.LastPosition != found.Log.Last)
             throw Wrong($"reports that its log ends at {report.LastPosition}, but recovers one up to {found.Log.Last}");
-        if (corruptionKind == PastCorruption.None) JudgeCounts(found);
-        if (past == PastCorruption.None) JudgePlaces(report.Damage);
-        JudgeCommitted(found);
-        JudgeLeft(found, after);
+        if (corruptionKind == PastCorruption.None) CheckCounts(found);
+        if (past == PastCorruption.None) CheckReportedRegions(report.Damage);
+        CheckCommitted(found);
+        CheckDiskAfterStartup(found, after);
     }
 
-    private void JudgeCounts(NodeRecovery found)
+    private void CheckCounts(NodeRecovery found)
     {
         LogRecovery report = found.Storage;
         if (report.IsNew != (before.Log.Count <= 1 && before.Log.TrueForAll(place => place.Address >> 32 == 1)) && report.Repairs == 0)
@@ -49,7 +49,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
     }
 
     /// <summary>Checks that the report does not point the operator to an intact region.</summary>
-    private void JudgePlaces(string corruption)
+    private void CheckReportedRegions(string corruption)
     {
         foreach (Match named in Regex.Matches(corruption, @"([\w.-]+) is corrupted at offset (\d+)"))
         {
@@ -60,7 +60,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
     }
 
     /// <summary>Checks the recovered commit index. The value in the vote copy may be used only if the log is intact (D11).</summary>
-    private void JudgeCommitted(NodeRecovery found)
+    private void CheckCommitted(NodeRecovery found)
     {
         LogRecovery report = found.Storage;
         bool isWhole = report.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
@@ -74,7 +74,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
             throw Wrong($"considers {report.Committed} entries committed; its vote copy has {copy.Committed}, and its log ends at {found.Log.Last}");
     }
 
-    private void JudgeLeft(NodeRecovery found, DiskTruth after)
+    private void CheckDiskAfterStartup(NodeRecovery found, DiskTruth after)
     {
         LogRecovery report = found.Storage;
         if (after.BytesAfterEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesAfterEnd} bytes after the end of its log");

@@ -68,8 +68,8 @@ public static class Report
     /// <summary>Returns the index of the operation that cannot be linearized, or -1 if there is none.</summary>
     private static int FindCulprit(RunRecorder recorder, HistoryRecorder history)
     {
-        LinearizabilityResult judged = LinearizabilityChecker.Check(history.ToHistory(), LinearizabilityModel.KeyValue);
-        return judged.Violation is { } violation ? recorder.Operations.Find(violation.Unplaceable) : -1;
+        LinearizabilityResult linearizability = LinearizabilityChecker.Check(history.ToHistory(), LinearizabilityModel.KeyValue);
+        return linearizability.Violation is { } violation ? recorder.Operations.Find(violation.Unplaceable) : -1;
     }
 }
 

@@ -43,9 +43,9 @@ internal static class Phases
 
         // By design, no node can continue. The responses that were given up to this point are still checked.
         CompareDigests(world);
-        world.Machine?.JudgeContexts();
-        JudgeOfArchive(world, plan)?.JudgeAll();
-        world.Restores.JudgeAll();
+        world.Machine?.CheckContexts();
+        CreateArchiveChecker(world, plan)?.CheckAll();
+        world.Restores.CheckAll();
         string undecided = CheckHistory(world);
         return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
     }
@@ -116,7 +116,7 @@ internal static class Phases
         if (busy.Length > 0) return busy;
         string withoutLease = leases.FindLack();
         if (withoutLease.Length > 0) return withoutLease;
-        if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
+        if (CreateArchiveChecker(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
         // An election at the very end may have triggered another snapshot, which takes time on a slow disk.
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverChecker.IsSnapshotDue(world, plan));
@@ -125,7 +125,7 @@ internal static class Phases
         if (DiskSpaceChecker.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
         world.CheckResponses();
-        world.Divergence.JudgeEnd(world);
+        world.Divergence.CheckEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
         if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
         string corruption = ScrubChecker.FindCorruption(world, plan);
@@ -144,19 +144,19 @@ internal static class Phases
         string unreplaced = ReplacementOutcomeChecker.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;
         if (plan.HasAddresses && AdminRequestOutcomeChecker.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
-        world.States.JudgeEncoding();
+        world.States.CheckEncoding();
         if (MembershipChangeChecker.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
         if (DiskSpaceChecker.FindWasteAfterDeletions(world, plan, quiet) is { Length: > 0 } waste) return waste;
-        if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
+        if (CreateArchiveChecker(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
         CompareDigests(world);
-        JudgeCounters(world);
-        world.Machine?.JudgeContexts();
-        JudgeOfArchive(world, plan)?.JudgeAll();
-        world.Restores.JudgeAll();
+        CheckCounters(world);
+        world.Machine?.CheckContexts();
+        CreateArchiveChecker(world, plan)?.CheckAll();
+        world.Restores.CheckAll();
         return CheckHistory(world);
     }
 
-    private static ArchiveRestoreChecker? JudgeOfArchive(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveRestoreChecker(world, plan, archive) : null;
+    private static ArchiveRestoreChecker? CreateArchiveChecker(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveRestoreChecker(world, plan, archive) : null;
 
     /// <summary>Transfers leadership in a settled cluster while no client writes. The new leader must take over immediately and serve reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
@@ -299,7 +299,7 @@ internal static class Phases
     }
 
     /// <summary>Checks the final values of the counters, on the node that has applied the most entries.</summary>
-    private static void JudgeCounters(SimulatedWorld world)
+    private static void CheckCounters(SimulatedWorld world)
     {
         SimulatedNode? best = null;
         foreach (SimulatedNode node in world.Nodes)
@@ -308,7 +308,7 @@ internal static class Phases
             if (running.AppliedIndex > (best?.Node?.AppliedIndex ?? -1)) best = node;
         }
 
-        world.Counters.JudgeEnd(key => long.TryParse(best?.ValueOf(key), CultureInfo.InvariantCulture, out long count) ? count : 0);
+        world.Counters.CheckEnd(key => long.TryParse(best?.ValueOf(key), CultureInfo.InvariantCulture, out long count) ? count : 0);
     }
 
     public static string CheckHistory(SimulatedWorld world)

@@ -26,7 +26,7 @@ internal sealed class Scenario
     public List<Statement> Statements { get; } = [];
 
     /// <summary>The expected result, such as <c>violation LIN</c>, or null if the run is expected to pass.</summary>
-    public string? ExpectedVerdict { get; set; }
+    public string? ExpectedResult { get; set; }
 
     /// <summary>Whether the simulator wrote the text, in which case any line may have no effect.</summary>
     public bool IsRecorded { get; set; }

@@ -77,9 +77,9 @@ public static class ScenarioRunner
         {
             Cause = cause,
         };
-        if (problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result) && run.Effects.FindMissed() is { } missed) (line, problem) = missed;
-        bool isRight = problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result);
-        if (!isRight && problem.Length == 0 && scenario.ExpectedVerdict is { } expected)
+        if (problem.Length == 0 && IsExpected(scenario.ExpectedResult, result) && run.Effects.FindMissed() is { } missed) (line, problem) = missed;
+        bool isRight = problem.Length == 0 && IsExpected(scenario.ExpectedResult, result);
+        if (!isRight && problem.Length == 0 && scenario.ExpectedResult is { } expected)
             problem = $"expected the verdict '{expected}', but got: {result.Describe()}";
         return new ScenarioResult(scenario.Name, isRight, result, isRight ? 0 : line, problem);
     }

@@ -68,7 +68,7 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
 
     private string Write(string remark, RunResult run)
     {
-        List<string> top = [$"# {remark}", .. Verdict(run)];
+        List<string> top = [$"# {remark}", .. DescribeResult(run)];
         top.AddRange(ScenarioWriter.Head(_candidate.Plan));
         top.AddRange(_candidate.PresetsNotEmpty.Select(ScenarioWriter.WritePreset));
         RunScript script = _candidate.Script;
@@ -89,7 +89,7 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
     /// <summary>
     /// Formats the time and reason of the failure as wrapped comment lines. A long reason is truncated, because its end only describes the other nodes.
     /// </summary>
-    private static IEnumerable<string> Verdict(RunResult run)
+    private static IEnumerable<string> DescribeResult(RunResult run)
     {
         string[] words = $"{Clock(run.SimulatedTime)}: {run.Verdict.ToString().ToUpperInvariant()} {run.Reason.Split('\n')[0]}".Split(' ');
         string line = "#";

@@ -28,7 +28,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public TimeSpan StartedAt { get; } = startedAt;
 
-    public CheckerKind Judge { get; } = CheckerKindOf(step);
+    public CheckerKind CheckedBy { get; } = CheckerKindOf(step);
 
     /// <summary>Whether the operation is read-only, and so can be retried on any node.</summary>
     public bool IsRead { get; } = step.Function is ClientFunction.Read or ClientFunction.Scan;

@@ -154,7 +154,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         (byte[] command, Action<StoreReply?> onEnd) = _asked[operation];
         _asked.Remove(operation);
         StoreReply? read = outcome == OperationOutcome.Applied ? StoreReply.TryRead(reply.ToArray()) : null;
-        if (read is not null) CommandOutcomeChecker.JudgeReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
+        if (read is not null) CommandOutcomeChecker.CheckReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
         _ended.Enqueue(() => onEnd(read));
     }
 

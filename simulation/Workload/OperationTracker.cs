@@ -69,7 +69,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
         if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply rejection) && AccessRejection.In(rejection) != AccessCheckResult.Allowed)
         {
-            _ = JudgeReply(operation, reply, rejection.Revision);
+            _ = CheckReply(operation, reply, rejection.Revision);
             world.Contents.Add(Quantity.RefusedCalls);
             return Failed(operation, now);
         }
@@ -85,7 +85,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
         if (operation.Step.Store != StoreAction.None && StoreReply.TryRead(reply.ToArray()) is { } ofStore)
         {
-            CommittedStates states = JudgeReply(operation, reply, ofStore.Index);
+            CommittedStates states = CheckReply(operation, reply, ofStore.Index);
             if (operation.Step.Store == StoreAction.Access) world.Administrators.OnAcknowledged(states, ofStore.Index);
             else if (operation.Step.Store != StoreAction.Quota) _store.OnApplied(operation, states, ofStore);
             return nameof(HistoryEventType.Ok);
@@ -93,11 +93,11 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
         if (!WorkloadCommand.TryReadReply(reply, out KeyValueReply parsed, out long count) || parsed.Status == KeyValueStatus.Invalid)
             throw new ViolationException($"ANS {Client} got a reply that cannot be read for {operation.Function} {operation.Key}");
-        CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
+        CommittedStates branch = CheckReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
         if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
-        if (operation.Judge == CheckerKind.History) world.Histories.BeforeResponse(client, source);
-        if (operation.Judge == CheckerKind.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
+        if (operation.CheckedBy == CheckerKind.History) world.Histories.BeforeResponse(client, source);
+        if (operation.CheckedBy == CheckerKind.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
             // A deletion and a failed compare-and-swap both reveal the previous value, so the linearizability search must find an instant at which the key had
             // that value.
@@ -106,7 +106,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
             return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
         }
 
-        if (operation.Judge != CheckerKind.Counter) world.History.Ok(client, now);
+        if (operation.CheckedBy != CheckerKind.Counter) world.History.Ok(client, now);
         else if (world.States.Contains(source)) world.Counters.OnAdded(Client, operation.Key, CountMin(operation), count, source);
         return nameof(HistoryEventType.Ok);
     }
@@ -115,7 +115,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     public string RecordResponse(ClientOperation operation, NodeResponse response, TimeSpan now)
     {
         LogPosition source = response.Branch!.PositionAt(response.View.AppliedIndex);
-        switch (operation.Judge)
+        switch (operation.CheckedBy)
         {
             case CheckerKind.History:
                 _lastRead[operation.Key] = response.Value;
@@ -127,13 +127,13 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
                 if (world.States.Contains(source)) world.Counters.OnRead(Client, operation.Key, CountMin(operation), count, source);
                 break;
             default:
-                if (operation.Function == ClientFunction.Scan) JudgeScan(operation.Key, response);
+                if (operation.Function == ClientFunction.Scan) CheckScan(operation.Key, response);
                 if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, response.Branch, response.Root!);
                 break;
         }
 
         if (operation.IsStrong)
-            world.Reads.JudgeFreshness($"{operation.Function} {operation.Key} of {Client}", operation.Acknowledged, source);
+            world.Reads.CheckFreshness($"{operation.Function} {operation.Key} of {Client}", operation.Acknowledged, source);
         return nameof(HistoryEventType.Ok);
     }
 
@@ -160,7 +160,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     /// <summary>Records that the operation definitely did not happen.</summary>
     public string Failed(ClientOperation operation, TimeSpan now)
     {
-        if (operation.Judge == CheckerKind.History) world.History.Fail(client, now);
+        if (operation.CheckedBy == CheckerKind.History) world.History.Fail(client, now);
         else if (operation.Function == ClientFunction.Add && !IsForMachine(operation.Step)) world.Counters.OnFailed(operation.Key);
         return nameof(HistoryEventType.Fail);
     }
@@ -169,16 +169,16 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     public string Unknown(ClientOperation operation, TimeSpan now)
     {
         if (operation.IsRead) return Failed(operation, now);
-        if (operation.Judge == CheckerKind.History) world.History.Info(client, now);
+        if (operation.CheckedBy == CheckerKind.History) world.History.Info(client, now);
         return nameof(HistoryEventType.Info);
     }
 
     /// <returns>The branch that the reply is from.</returns>
-    private CommittedStates JudgeReply(ClientOperation operation, ReadOnlySpan<byte> reply, long index)
+    private CommittedStates CheckReply(ClientOperation operation, ReadOnlySpan<byte> reply, long index)
     {
         CommittedStates branch = world.Commands.OnApplied(Client, operation.Command, index);
         world.Reads.OnAcknowledged(branch.PositionAt(index));
-        CommandOutcomeChecker.JudgeReply(branch, Client, reply, index);
+        CommandOutcomeChecker.CheckReply(branch, Client, reply, index);
         return branch;
     }
 
@@ -216,11 +216,11 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         byte[] value = Encoding.UTF8.GetBytes(operation.Step.Value);
         HistoryRecorder history = world.History;
         operation.CountedOn = world.States;
-        if (operation.Judge == CheckerKind.Counter) operation.CountMin = world.Counters.OnBegun(operation.Key, operation.Function == ClientFunction.Add);
+        if (operation.CheckedBy == CheckerKind.Counter) operation.CountMin = world.Counters.OnBegun(operation.Key, operation.Function == ClientFunction.Add);
         switch (operation.Function)
         {
             case ClientFunction.Read:
-                if (operation.Judge == CheckerKind.History) history.InvokeRead(client, operation.Key, now);
+                if (operation.CheckedBy == CheckerKind.History) history.InvokeRead(client, operation.Key, now);
                 return [];
             case ClientFunction.Scan:
                 return [];
@@ -249,12 +249,12 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     /// <summary>
     /// Checks a scan. Its first page was taken when the node responded. The rest is read now from the same state, regardless of what has been written since.
     /// </summary>
-    private void JudgeScan(string prefix, NodeResponse response)
+    private void CheckScan(string prefix, NodeResponse response)
     {
         _scanned.Clear();
         _scanned.AddRange(response.FirstPage);
         if (response.HasMore) response.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
-        ReadConsistencyChecker.JudgeScan(response.Branch!, Client, prefix, response.View.AppliedIndex, _scanned);
+        ReadConsistencyChecker.CheckScan(response.Branch!, Client, prefix, response.View.AppliedIndex, _scanned);
     }
 
     private static long CredentialIdIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).LoginId;

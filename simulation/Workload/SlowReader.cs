@@ -57,8 +57,8 @@ internal sealed class SlowReader
     public bool ReadPiece()
     {
         // The model cannot check a new view of a state that has diverged, or whose history an operator has abandoned.
-        bool canBeJudged = !_opened!.IsReleased || (_node.MustMatchModel && _node.Branch == _branch);
-        if (canBeJudged && TryReadOn()) return true;
+        bool canBeChecked = !_opened!.IsReleased || (_node.MustMatchModel && _node.Branch == _branch);
+        if (canBeChecked && TryReadOn()) return true;
         _view.Close();
         return false;
     }

@@ -74,19 +74,19 @@ internal sealed partial class SimulatedWorld
             throw new ViolationException($"INV {node.Id}: {broken.Message}");
         }
 
-        if (node.Node is { } running && !node.HasLeftLoop) Judge(node, running, isPass: happened.Kind == EventKind.Pump);
+        if (node.Node is { } running && !node.HasLeftLoop) CheckNode(node, running, isPass: happened.Kind == EventKind.Pump);
         Watcher?.OnNode(Queue.Now, node, happened.Kind);
     }
 
-    private void Judge(SimulatedNode node, Node running, bool isPass)
+    private void CheckNode(SimulatedNode node, Node running, bool isPass)
     {
         SimulatedWorld home = node.Truth.Home;
         home.Checker.Check(node.Position, running);
-        home.Levels.JudgeEnd(node.Id, running.Raft.Log.Last, node.Program.Level);
+        home.Levels.CheckEnd(node.Id, running.Raft.Log.Last, node.Program.Level);
         home.Accounts.Check(node.Position, running);
         if (isPass && running.Archive is not null) Archive!.Checker.AfterPass(node);
         if (isPass) home.Memberships.OnPass(node.Position, running);
-        if (isPass && !node.IsWitness && !node.HasDiverged) ReadConsistencyChecker.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
+        if (isPass && !node.IsWitness && !node.HasDiverged) ReadConsistencyChecker.CheckCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
         Holders.Look(node);
         AdminRequests.Look(node);

@@ -64,11 +64,11 @@ internal sealed partial class SimulatedWorld
         DivergenceChecker.OnServed(node, running);
         KeyValueView view = node.View();
         home.Reads.OnShown(node.Branch, running, node.Position, promised: 0, view);
-        ReadConsistencyChecker.JudgeValue(node.Branch, node.Id, read.Key, view);
+        ReadConsistencyChecker.CheckValue(node.Branch, node.Id, read.Key, view);
         if (read.Consistency == ReadConsistency.Eventual) return;
         Directories.OnServed(node);
         LogPosition source = node.Branch.PositionAt(view.AppliedIndex);
-        Reads.JudgeFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, source);
+        Reads.CheckFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, source);
         int process = OperationTrack.OfThreads - node.Position;
         History.InvokeRead(process, read.Key, Queue.Now);
         Histories.BeforeResponse(process, source);

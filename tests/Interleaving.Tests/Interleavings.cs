@@ -30,7 +30,7 @@ internal static class Interleavings
             try
             {
                 threads.Run(trial.Threads, path);
-                trial.Judge();
+                trial.Check();
             }
             catch (Exception error)
             {
@@ -48,8 +48,8 @@ internal static class Interleavings
 
 /// <summary>The code that runs in each interleaving.</summary>
 /// <param name="Threads">What each thread does.</param>
-/// <param name="Judge">Checks the outcome after all threads have ended, and throws if it is wrong.</param>
-internal sealed record Trial(Action[] Threads, Action Judge);
+/// <param name="Check">Checks the outcome after all threads have ended, and throws if it is wrong.</param>
+internal sealed record Trial(Action[] Threads, Action Check);
 
 /// <summary>Reports an interleaving that leads to a wrong outcome.</summary>
 public sealed class InterleavingException(string message, Exception? inner = null) : Exception(message, inner);

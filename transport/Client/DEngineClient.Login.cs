@@ -86,13 +86,13 @@ public sealed partial class DEngineClient
         }
     }
 
-    private DEngineException ErrorOf(AccessCheckResult verdict, RequestSummary request)
+    private DEngineException ErrorOf(AccessCheckResult accessResult, RequestSummary request)
     {
         string? user = _options.User ?? (_transport.Tls?.Certificates.Current.Own is { } own ? CertificateChecks.CommonNameOf(own.TargetCertificate) : null);
         lock (_gate)
         {
-            if (verdict != AccessCheckResult.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
-                return request.ToAccessException(verdict, user);
+            if (accessResult != AccessCheckResult.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
+                return request.ToAccessException(accessResult, user);
             string message = $"Nothing was done. {failure}";
             return wire.WasLoginOverloaded ? new OverloadedException(message) : new UnauthenticatedException(message);
         }

@@ -26,7 +26,7 @@ internal static class BenchReportPage
         {
             ["machine"] = WebUtility.HtmlEncode($"{results.Machine}. {results.Started:yyyy-MM-dd HH:mm} UTC, {results.Elapsed.TotalSeconds:0} s."),
             ["verdicts"] = string.Concat(
-                results.Verdicts().Select(verdict => $"""<li class="{(verdict.IsWarning ? "warning" : "fine")}">{WebUtility.HtmlEncode(verdict.Text)}</li>""")),
+                results.Conclusions().Select(conclusion => $"""<li class="{(conclusion.IsWarning ? "warning" : "fine")}">{WebUtility.HtmlEncode(conclusion.Text)}</li>""")),
             ["axis"] = Plots.RatioAxis(),
             ["ratios"] = string.Concat(Catalog.Ratios.Select(ratio => RatioRow(results, ratio))),
             ["plots"] = AllPlots(results),

@@ -100,17 +100,17 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
         .Any(IsDisturbed);
 
     /// <summary>Returns statements about how far the figures can be trusted.</summary>
-    public IEnumerable<(string Text, bool IsWarning)> Verdicts()
+    public IEnumerable<(string Text, bool IsWarning)> Conclusions()
     {
         foreach (Build build in options.Builds.Others)
         {
             IReadOnlyList<ComparedLine> lines = CompareWithReference(build);
             string reference = options.Builds.Reference.Name;
             string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
-            int judged = lines.Count(line => line.Comparison.IsWorse is not null);
-            yield return judged == 0 ? ($"The build \"{build.Name}\" is not compared with {reference}, because that needs {SampleComparison.RoundsMin} rounds.", true)
-                : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in any of {judged} rows.", false)
-                : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} rows: {string.Join(", ", worse)}.", true);
+            int conclusive = lines.Count(line => line.Comparison.IsWorse is not null);
+            yield return conclusive == 0 ? ($"The build \"{build.Name}\" is not compared with {reference}, because that needs {SampleComparison.RoundsMin} rounds.", true)
+                : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in any of {conclusive} rows.", false)
+                : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {conclusive} rows: {string.Join(", ", worse)}.", true);
             string[] noisy = [.. lines.Where(line => line.Comparison.Noise > NoiseMax).Select(line => $"{line.Case} ({line.Figure})")];
             if (noisy.Length > 0)
                 yield return ($"Noise of over {100 * NoiseMax:0}% could hide a regression in {string.Join(", ", noisy)}. More rounds would lower it.", true);

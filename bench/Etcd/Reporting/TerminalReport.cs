@@ -43,7 +43,7 @@ internal static class TerminalReport
             textColumns: 2);
         WriteBuilds(results);
         Console.WriteLine();
-        foreach ((string text, bool isWarning) in results.Verdicts()) Console.WriteLine(isWarning ? $"WARNING: {text}" : text);
+        foreach ((string text, bool isWarning) in results.Conclusions()) Console.WriteLine(isWarning ? $"WARNING: {text}" : text);
     }
 
     /// <summary>Prints each figure of the reference and its ratio to itself, followed by the figure and ratio of each other build.</summary>

@@ -1,7 +1,7 @@
 namespace DEngine.Core.Elections;
 
 /// <summary>A node's decision on a request for a vote or a pre-vote. The reasons for a denial are in the order in which they are checked.</summary>
-internal enum VoteVerdict : byte
+internal enum VoteDecision : byte
 {
     Granted,
 

@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Identity;
 
 /// <summary>The decision on an incoming frame, based on its sender's directory stamp.</summary>
-internal enum SenderVerdict : byte
+internal enum SenderCheckResult : byte
 {
     /// <summary>The frame is processed.</summary>
     Admitted = 0,
@@ -58,29 +58,29 @@ internal sealed class PeerGate(TimeSpan silence)
     /// relying on silence.
     /// </param>
     /// <param name="now">The time of arrival.</param>
-    public SenderVerdict Judge(
+    public SenderCheckResult CheckSender(
         NodeId from, in DirectoryStamp sender, in DirectoryStamp own, in Member member, bool isResponse, Incarnation responding, bool hasLeader, TimeSpan now)
     {
-        if (own.Directory.IsNone || sender.Directory.IsNone) return SenderVerdict.Admitted;
-        if (!own.History.IsRelatedTo(sender.History)) return SenderVerdict.OtherHistory;
+        if (own.Directory.IsNone || sender.Directory.IsNone) return SenderCheckResult.Admitted;
+        if (!own.History.IsRelatedTo(sender.History)) return SenderCheckResult.OtherHistory;
         PeerInfo heard = HeardOf(from);
         bool isHeard = heard.Stamp.Directory == sender.Directory;
-        if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderVerdict.EarlierLife;
+        if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderCheckResult.EarlierLife;
         NodeIdentity known = member.Identity;
         Incarnation logged = known == sender.Directory ? member.Incarnation : Incarnation.None;
-        if (!sender.Continues(logged)) return SenderVerdict.EarlierLife;
+        if (!sender.Continues(logged)) return SenderCheckResult.EarlierLife;
         bool isNews = sender.Incarnation != logged && !(isHeard && sender.Incarnation == heard.Stamp.Incarnation);
         if (isNews && sender.Incarnation != responding)
         {
             bool mayGoOn = isHeard && (now - heard.At < silence || hasLeader);
-            if (mayGoOn || !responding.IsNone) return SenderVerdict.LifeBeforeGoesOn;
+            if (mayGoOn || !responding.IsNone) return SenderCheckResult.LifeBeforeGoesOn;
         }
 
         heard.At = now;
         heard.AskedAt = null;
         heard.Next = default;
         if (heard.Stamp != sender) (heard.Stamp, heard.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
-        return isResponse && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
+        return isResponse && !known.IsNone && known != sender.Directory ? SenderCheckResult.OtherDirectory : SenderCheckResult.Admitted;
     }
 
     /// <summary>Records a peer's new incarnation that is not admitted yet. Returns false if it was already recorded.</summary>
@@ -121,7 +121,7 @@ internal sealed class PeerGate(TimeSpan silence)
     public Incarnation IncarnationOf(NodeId peer, NodeIdentity directory) =>
         _heard.TryGetValue(peer, out PeerInfo? heard) && heard.Stamp.Directory == directory ? heard.Stamp.Incarnation : Incarnation.None;
 
-    /// <summary>Returns the latest directory stamp that <see cref="Judge"/> has recorded for a peer, or the default if there is none.</summary>
+    /// <summary>Returns the latest directory stamp that <see cref="CheckSender"/> has recorded for a peer, or the default if there is none.</summary>
     public ref readonly DirectoryStamp StampOf(NodeId peer) => ref HeardOf(peer).Stamp;
 
     /// <summary>Returns the feature level of a peer's release, even if the peer has only sent a handshake, or none if it is unknown.</summary>

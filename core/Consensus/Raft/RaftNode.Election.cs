@@ -42,9 +42,9 @@ public sealed partial class RaftNode
         _state.AdvanceTo(now);
 
         // A pre-vote never changes the term. It changes the election timer only if a suspicion has shortened it (BUGS P5).
-        VoteVerdict verdict = ClassifyVote(from, request.Term, request.LastLog, request.Voter, ProtectsLeader());
-        bool granted = verdict == VoteVerdict.Granted;
-        ReportVote(from, request.Term, isPreVote: true, verdict);
+        VoteDecision decision = ClassifyVote(from, request.Term, request.LastLog, request.Voter, ProtectsLeader());
+        bool granted = decision == VoteDecision.Granted;
+        ReportVote(from, request.Term, isPreVote: true, decision);
         bool isShorter = request.LastLog < Log.Last && !ProtectsLeader();
         if (isShorter && request.LastLog >= MembershipPosition && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = _time.ClocksFor(from) });
@@ -81,9 +81,9 @@ public sealed partial class RaftNode
         // The protection also applies if the term is not new, because this node may have learned it just after confirming the leader's lease. A vote that was
         // already granted can always be repeated.
         bool isLeaderProtected = ProtectsLeader() && !request.LeadershipTransfer && HardState.VotedFor != from;
-        VoteVerdict verdict = ClassifyVote(from, request.Term, request.LastLog, request.Voter, isLeaderProtected);
-        ReportVote(from, request.Term, isPreVote: false, verdict);
-        if (verdict != VoteVerdict.Granted)
+        VoteDecision decision = ClassifyVote(from, request.Term, request.LastLog, request.Voter, isLeaderProtected);
+        ReportVote(from, request.Term, isPreVote: false, decision);
+        if (decision != VoteDecision.Granted)
         {
             Effects.Outbox.Send(from, new VoteResponse(Term, Granted: false, request.Candidate, Identity));
             return;
@@ -134,14 +134,14 @@ public sealed partial class RaftNode
     /// <param name="last">The end of the candidate's log.</param>
     /// <param name="voter">The data directory that the candidate knows this node by.</param>
     /// <param name="isLeaderProtected">Whether a recent leader rules out this election.</param>
-    private VoteVerdict ClassifyVote(NodeId candidate, long term, LogPosition last, NodeIdentity voter, bool isLeaderProtected)
+    private VoteDecision ClassifyVote(NodeId candidate, long term, LogPosition last, NodeIdentity voter, bool isLeaderProtected)
     {
-        if (term < Term) return VoteVerdict.StaleTerm;
-        if (!Counts) return VoteVerdict.NotCounting;
-        if (isLeaderProtected) return VoteVerdict.LeaderProtected;
-        if (last < Log.Last || last < RequiredLast) return VoteVerdict.LogOutOfDate;
-        if (term > Term && IsStoringVote) return VoteVerdict.StoringVote;
-        return IsVoteAvailable(candidate, term, voter) ? VoteVerdict.Granted : VoteVerdict.VoteUnavailable;
+        if (term < Term) return VoteDecision.StaleTerm;
+        if (!Counts) return VoteDecision.NotCounting;
+        if (isLeaderProtected) return VoteDecision.LeaderProtected;
+        if (last < Log.Last || last < RequiredLast) return VoteDecision.LogOutOfDate;
+        if (term > Term && IsStoringVote) return VoteDecision.StoringVote;
+        return IsVoteAvailable(candidate, term, voter) ? VoteDecision.Granted : VoteDecision.VoteUnavailable;
     }
 
     /// <summary>
@@ -155,14 +155,14 @@ public sealed partial class RaftNode
         return term > Term || (HardState.VotedFor == candidate && !isForming) || (HardState.VotedFor.IsNone && Leader.IsNone);
     }
 
-    private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteVerdict verdict) => _state.Report(new VoteAnswered(candidate, term, isPreVote, verdict switch
+    private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteDecision decision) => _state.Report(new VoteAnswered(candidate, term, isPreVote, decision switch
     {
-        VoteVerdict.Granted => null,
-        VoteVerdict.StaleTerm => "the candidate's term is stale",
-        VoteVerdict.NotCounting => "this node does not count toward a quorum, or is recovering",
-        VoteVerdict.LeaderProtected => "this node is the leader, has recently heard from a leader, or has just started",
-        VoteVerdict.LogOutOfDate => "the candidate's log is behind",
-        VoteVerdict.StoringVote => "this node is still writing its term or vote to disk",
+        VoteDecision.Granted => null,
+        VoteDecision.StaleTerm => "the candidate's term is stale",
+        VoteDecision.NotCounting => "this node does not count toward a quorum, or is recovering",
+        VoteDecision.LeaderProtected => "this node is the leader, has recently heard from a leader, or has just started",
+        VoteDecision.LogOutOfDate => "the candidate's log is behind",
+        VoteDecision.StoringVote => "this node is still writing its term or vote to disk",
         _ => "this node has already voted, or the request was addressed to a different data directory",
     }));
 

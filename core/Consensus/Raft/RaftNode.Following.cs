@@ -37,8 +37,8 @@ public sealed partial class RaftNode
         if (!TryFollow(from, request.Term, now)) return;
         _match.OnRound(Term, request.Round);
         _state.Commitment.OnTold(Term, request.CommitIndex);
-        AppendVerdict verdict = AppendRules.Classify(_state, new(AgreedIndex, IsAbandoned, MayLackData), from, request.Previous, entries);
-        switch (verdict.Outcome)
+        AppendCheckResult decision = AppendRules.Classify(_state, new(AgreedIndex, IsAbandoned, MayLackData), from, request.Previous, entries);
+        switch (decision.Outcome)
         {
             case AppendOutcome.Accept:
                 AppendMissing(entries);
@@ -57,10 +57,10 @@ public sealed partial class RaftNode
                 Acknowledge(from, _state.Committed);
                 break;
             case AppendOutcome.LeaderChangedEntry:
-                Refuse(from, ImpossibleWord.ChangedEntry, verdict.Conflict.Leaders.Index, AgreedIndex);
+                Refuse(from, ImpossibleWord.ChangedEntry, decision.Conflict.Leaders.Index, AgreedIndex);
                 break;
             case AppendOutcome.HoldsGivenUpEntries:
-                Abandon(verdict.Conflict);
+                Abandon(decision.Conflict);
                 break;
             case AppendOutcome.AlreadyAbandoned:
                 SendAbandonedNotice();

@@ -125,10 +125,10 @@ public sealed partial class RaftNode
         OnHistoryHeard(from, sender.History);
         bool isResponse = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.IncarnationOf(from, sender.Directory) : Incarnation.None;
-        SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
-        if (verdict != SenderVerdict.Admitted)
+        SenderCheckResult decision = Gate.CheckSender(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
+        if (decision != SenderCheckResult.Admitted)
         {
-            OnFrameRejected(from, sender, kind, verdict, now);
+            OnFrameRejected(from, sender, kind, decision, now);
             return false;
         }
 
@@ -136,9 +136,9 @@ public sealed partial class RaftNode
         return true;
     }
 
-    private void OnFrameRejected(NodeId from, in DirectoryStamp sender, MessageKind kind, SenderVerdict verdict, TimeSpan now)
+    private void OnFrameRejected(NodeId from, in DirectoryStamp sender, MessageKind kind, SenderCheckResult decision, TimeSpan now)
     {
-        if (verdict == SenderVerdict.EarlierLife && kind != MessageKind.IdentityNotice)
+        if (decision == SenderCheckResult.EarlierLife && kind != MessageKind.IdentityNotice)
         {
             Incarnation heard = Gate.IncarnationOf(from, sender.Directory);
             Incarnation life = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
@@ -150,12 +150,12 @@ public sealed partial class RaftNode
             // Delayed frames from an earlier incarnation soon stop arriving, so only lasting rejections indicate a stale copy.
             if (Gate.RecordRejection(from, sender, now, Options.ElectionTimeoutMax)) ReportPeer(MembershipStage.PeerOlderImage, from);
         }
-        else if (verdict == SenderVerdict.LifeBeforeGoesOn)
+        else if (decision == SenderCheckResult.LifeBeforeGoesOn)
         {
             // Entries that the previous incarnation acknowledged may be gone. If that incarnation is still running, it will acknowledge them again.
             if (_leadership is not null && Gate.TryRecordNextIncarnation(from, sender)) _leadership.Standing.OnForked(from);
         }
-        else if (verdict == SenderVerdict.OtherDirectory)
+        else if (decision == SenderCheckResult.OtherDirectory)
         {
             _leadership?.Standing.OnOtherDirectory(from);
             NotifyIfNotMember(from, sender.Directory);

@@ -13,19 +13,19 @@ namespace DEngine.Core.Replication;
 internal static class AppendRules
 {
     /// <summary>Classifies an append from the leader of the current term.</summary>
-    public static AppendVerdict Classify(RaftState state, in Follower follower, NodeId leader, LogPosition previous, ReadOnlySpan<Entry> entries)
+    public static AppendCheckResult Classify(RaftState state, in Follower follower, NodeId leader, LogPosition previous, ReadOnlySpan<Entry> entries)
     {
         // A leader's log only grows during its term, so the entries that have been matched with it cannot change.
         if (FindDifference(state, previous, entries, follower.MatchIndex) is { } changed)
-            return new AppendVerdict(AppendOutcome.LeaderChangedEntry, new LogConflict(default, changed));
-        if (follower.IsAbandoned) return new AppendVerdict(AppendOutcome.AlreadyAbandoned);
-        if (FindGivenUpEntries(state, leader) is { } givenUp) return new AppendVerdict(AppendOutcome.HoldsGivenUpEntries, givenUp);
+            return new AppendCheckResult(AppendOutcome.LeaderChangedEntry, new LogConflict(default, changed));
+        if (follower.IsAbandoned) return new AppendCheckResult(AppendOutcome.AlreadyAbandoned);
+        if (FindGivenUpEntries(state, leader) is { } givenUp) return new AppendCheckResult(AppendOutcome.HoldsGivenUpEntries, givenUp);
         if (FindDifference(state, previous, entries, state.CommitIndex) is { } contradicting)
-            return new AppendVerdict(AppendOutcome.HoldsGivenUpEntries, new LogConflict(state.Committed, contradicting));
+            return new AppendCheckResult(AppendOutcome.HoldsGivenUpEntries, new LogConflict(state.Committed, contradicting));
 
-        if (previous.Index < state.Log.Base.Index) return new AppendVerdict(AppendOutcome.PreviousEntryCompacted);
-        if (!state.Log.Contains(previous)) return new AppendVerdict(AppendOutcome.PreviousEntryMissing);
-        return new AppendVerdict(HasOmittedData(entries) && !follower.MayLackData ? AppendOutcome.DataOmitted : AppendOutcome.Accept);
+        if (previous.Index < state.Log.Base.Index) return new AppendCheckResult(AppendOutcome.PreviousEntryCompacted);
+        if (!state.Log.Contains(previous)) return new AppendCheckResult(AppendOutcome.PreviousEntryMissing);
+        return new AppendCheckResult(HasOmittedData(entries) && !follower.MayLackData ? AppendOutcome.DataOmitted : AppendOutcome.Accept);
     }
 
     /// <summary>

@@ -32,7 +32,7 @@ internal enum AppendOutcome : byte
 /// <param name="Conflict">
 /// For <see cref="AppendOutcome.LeaderChangedEntry"/> and <see cref="AppendOutcome.HoldsGivenUpEntries"/>, where the logs differ.
 /// </param>
-internal readonly record struct AppendVerdict(AppendOutcome Outcome, LogConflict Conflict = default);
+internal readonly record struct AppendCheckResult(AppendOutcome Outcome, LogConflict Conflict = default);
 
 /// <summary>A difference between a follower's log and its leader's that replication must not resolve by truncating the follower's log.</summary>
 /// <param name="Own">What the follower has.</param>

@@ -58,17 +58,17 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     /// decide.
     /// </summary>
     /// <param name="hasCaughtUp">Whether a linearizable read has been confirmed since the request arrived.</param>
-    /// <param name="isJudgedAgain">Whether the request can take effect only at the leader, which authorizes it again.</param>
-    public AccessState? GetAuthoritativeUsers(bool hasCaughtUp, bool isJudgedAgain)
+    /// <param name="isReauthorizedByLeader">Whether the request can take effect only at the leader, which authorizes it again.</param>
+    public AccessState? GetAuthoritativeUsers(bool hasCaughtUp, bool isReauthorizedByLeader)
     {
         (AccessState required, AccessState newest) = Foresee();
         if (!required.IsEnabled) required = Access.Published;
         if (hasCaughtUp || !HasUsers) return required;
 
         // Authentication may have been enabled after the end of this log, and a backup of this node would then disclose root's password hash.
-        if (!required.IsEnabled && !isJudgedAgain && RootAccount.IsIn(newest)) required = Presumed(newest);
+        if (!required.IsEnabled && !isReauthorizedByLeader && RootAccount.IsIn(newest)) required = Presumed(newest);
         bool lags = !raft.IsLeader && !raft.Leader.IsNone && raft.ProtectsLeader();
-        return required.IsEnabled && lags && !(isJudgedAgain && raft.KnowsCallers(raft.Leader)) ? null : required;
+        return required.IsEnabled && lags && !(isReauthorizedByLeader && raft.KnowsCallers(raft.Leader)) ? null : required;
     }
 
     private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;

@@ -21,11 +21,11 @@ internal enum AfterRead : byte
 /// catches up once before it rejects a request. It may not have applied a revocation either, so a read is authorized again after it has been performed, a
 /// command when it is applied, and an admin request by the leader (A1).
 /// </summary>
-/// <param name="Verdict">The result according to the permissions that were passed in.</param>
+/// <param name="Result">The result according to the permissions that were passed in.</param>
 /// <param name="Mark">Identifies the caller to the log and the leader. It is <c>default</c> if authentication is disabled.</param>
-internal readonly record struct Admission(AccessCheckResult Verdict, CallerMark Mark)
+internal readonly record struct Admission(AccessCheckResult Result, CallerMark Mark)
 {
-    public bool IsAllowed => Verdict == AccessCheckResult.Allowed;
+    public bool IsAllowed => Result == AccessCheckResult.Allowed;
 
     /// <summary>
     /// Whether the request is denied according to user data that may be outdated. If so, the caller is told that the node is not ready instead.

@@ -329,13 +329,13 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
         // The listing may miss any run that this leader wrote while it was in progress. It is therefore checked only up to the tip from before the listing,
         // unless it shows another node's runs.
-        long judgedIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);
+        long requiredIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);
         if (found is { Tip: var end } && !(Progress.Tip?.Point.Index >= end.Point.Index) && !(Progress.Tip is not null && IsBeingWritten(end)))
-            (Progress.Tip, judgedIndex) = (end, Math.Max(judgedIndex, end.Point.Index));
+            (Progress.Tip, requiredIndex) = (end, Math.Max(requiredIndex, end.Point.Index));
         if (Progress.Tip is null) BeginHistory(job);
         else _opening = null;
 
-        bool isWhole = found?.RestorableIndex >= judgedIndex;
+        bool isWhole = found?.RestorableIndex >= requiredIndex;
         if (isWhole) Fulls.OnListed(found!.Value.NewestFull, found.Value.BytesSinceFull);
         else Fulls.OnHole();
         _merges.OnListed(found?.RunsSinceFull ?? [], found is null ? long.MaxValue : job.Tip?.Point.Index ?? 0);

@@ -211,7 +211,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         long confirmed = ConfirmedIndex;
         bool wasOdd = IsOdd(standing);
         standing.OnReport(report.Index, report.Digest, report.Digest == own);
-        if (report.Digest != own) JudgeOwn(report, own);
+        if (report.Digest != own) CheckOwnDigest(report, own);
         Confirm(AgreedByMajority());
         if (!IsOdd(standing) && standing.DiffersFrom > 0) Doubt(from, report.Index, own, report.Digest);
         foreach (PeerDigestStatus other in _standings)
@@ -223,7 +223,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     }
 
     /// <summary>Stops the leader if a majority of the voters reports the same digest at this index, and that digest differs from the leader's.</summary>
-    private void JudgeOwn(in DigestReport report, ulong own)
+    private void CheckOwnDigest(in DigestReport report, ulong own)
     {
         (long index, ulong digest) = (report.Index, report.Digest);
         bool isMajority = raft.Membership.IsQuorum(

@@ -124,11 +124,11 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
     /// </summary>
     private OrderRequest RequestFor(PendingOrder adminRequest, ulong id)
     {
-        bool isJudgedAgain = raft.KnowsCallers(adminRequest.Target);
+        bool isReauthorizedByLeader = raft.KnowsCallers(adminRequest.Target);
         return new(id, adminRequest.Token, adminRequest.Request)
         {
-            IsChecked = adminRequest.Caller != default && (isJudgedAgain || adminRequest.HasCaughtUp || adminRequest.Token == 0),
-            Caller = isJudgedAgain ? adminRequest.Caller : default,
+            IsChecked = adminRequest.Caller != default && (isReauthorizedByLeader || adminRequest.HasCaughtUp || adminRequest.Token == 0),
+            Caller = isReauthorizedByLeader ? adminRequest.Caller : default,
         };
     }
 

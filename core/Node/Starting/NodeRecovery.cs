@@ -126,17 +126,17 @@ public sealed record NodeRecovery
     {
         StartFacts facts = reader.Read();
 
-        StartupPlan verdict = StartupPlan.Of(facts);
-        if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Rejection(verdict.SnapshotCorruption, reader.Restore);
+        StartupPlan plan = StartupPlan.Of(facts);
+        if (isOnlyVoter && plan.IsSnapshotLost && plan.DiscardsEntries) throw Rejection(plan.SnapshotCorruption, reader.Restore);
 
-        StartWriter.Write(log, snapshots, facts, verdict);
+        StartWriter.Write(log, snapshots, facts, plan);
         return new NodeRecovery
         {
-            HardState = verdict.HardState,
-            Log = verdict.Log,
+            HardState = plan.HardState,
+            Log = plan.Log,
             Snapshot = facts.Snapshot,
             Restore = reader.Restore,
-            Storage = verdict.Storage,
+            Storage = plan.Storage,
             ImageFiles = (snapshots as IImageFileProvider)?.ImageFiles,
         };
     }

@@ -67,9 +67,9 @@ internal sealed class Proposer(
 
         CommandCheck? jsonCheck = raft.IsLeader ? JsonChecks.Begin(write.Command, now) : null;
         bool mustQueue = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || jsonCheck is not null);
-        if (!mustQueue && Judge(write, now) is { Wait: GateWait.None } verdict)
+        if (!mustQueue && RunChecks(write, now) is { Wait: GateWait.None } result)
         {
-            CarryOut(write, verdict, now);
+            CarryOut(write, result, now);
             return;
         }
 
@@ -84,10 +84,10 @@ internal sealed class Proposer(
         {
             Write write = _line.Peek();
             TimeSpan resumedAt = _resumedAt ?? now;
-            WriteCheckResult verdict = Judge(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
-            if (verdict.Wait != GateWait.None)
+            WriteCheckResult result = RunChecks(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
+            if (result.Wait != GateWait.None)
             {
-                Values.OnWaiting(verdict.Wait, _line, now);
+                Values.OnWaiting(result.Wait, _line, now);
                 _resumedAt = null;
                 return;
             }
@@ -95,7 +95,7 @@ internal sealed class Proposer(
             _line.Dequeue();
             Values.OnDecided();
             _resumedAt = resumedAt;
-            CarryOut(write, verdict, now);
+            CarryOut(write, result, now);
             if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
         }
     }
@@ -117,7 +117,7 @@ internal sealed class Proposer(
     /// <summary>
     /// Runs the checks, and returns the result of the first one that does not accept the write. If all accept it, the result has the sum of their costs.
     /// </summary>
-    private WriteCheckResult Judge(in Write write, TimeSpan now)
+    private WriteCheckResult RunChecks(in Write write, TimeSpan now)
     {
         bool isBarred = write.IsForwarded && copies.IsBarred(write.Target.Peer, write.Target.Id, write.Term);
         if (!condition.Serves || !raft.LeadsIn(write.Term) || isBarred) return Rejection.NoLeader;
@@ -125,17 +125,17 @@ internal sealed class Proposer(
         WriteCost cost = default;
         foreach (IWriteCheck check in Checks)
         {
-            WriteCheckResult verdict = check.Check(write, now);
-            if (!verdict.IsAccepted) return verdict;
-            cost += verdict.Cost;
+            WriteCheckResult result = check.Check(write, now);
+            if (!result.IsAccepted) return result;
+            cost += result.Cost;
         }
 
         return new WriteCheckResult(Cost: cost);
     }
 
-    private void CarryOut(in Write write, in WriteCheckResult verdict, TimeSpan now)
+    private void CarryOut(in Write write, in WriteCheckResult result, TimeSpan now)
     {
-        if (verdict.Rejection is { } rejection)
+        if (result.Rejection is { } rejection)
         {
             ledger.Remove(write.Bytes);
             Reject(write, rejection, now);
@@ -143,7 +143,7 @@ internal sealed class Proposer(
         }
 
         bool isLaterCopy = write.IsForwarded && copies.Note(write.Target.Peer, write.Target.Id, write.Term) == ForwardedCopy.Later;
-        Propose(write, verdict.Cost, now);
+        Propose(write, result.Cost, now);
         if (isLaterCopy) copies.OnLaterCopyProposed(raft.Log.LastIndex);
     }
 

@@ -13,8 +13,8 @@ internal enum AccessCheckResult : byte
 /// <summary>Converts between authorization failures and replies. Every kind of command is denied with a <see cref="KeyValueReply"/>.</summary>
 internal static class AccessRejection
 {
-    public static KeyValueReply ToReply(this AccessCheckResult verdict, long index) =>
-        new(verdict == AccessCheckResult.Denied ? KeyValueStatus.PermissionDenied : KeyValueStatus.Unauthenticated, Succeeded: false, index);
+    public static KeyValueReply ToReply(this AccessCheckResult result, long index) =>
+        new(result == AccessCheckResult.Denied ? KeyValueStatus.PermissionDenied : KeyValueStatus.Unauthenticated, Succeeded: false, index);
 
     public static AccessCheckResult In(ReadOnlySpan<byte> reply) => KeyValueReply.TryRead(reply, out KeyValueReply read) ? In(read) : AccessCheckResult.Allowed;
 

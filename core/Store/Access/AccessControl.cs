@@ -40,8 +40,8 @@ internal sealed class AccessControl(IStore? store)
 
     public void Publish()
     {
-        AccessState judging = State.IsEnabled ? State : _presumed ?? State;
-        if (_published != judging) Volatile.Write(ref _published, judging);
+        AccessState effectiveState = State.IsEnabled ? State : _presumed ?? State;
+        if (_published != effectiveState) Volatile.Write(ref _published, effectiveState);
     }
 
     /// <summary>
@@ -59,9 +59,9 @@ internal sealed class AccessControl(IStore? store)
     /// </summary>
     public bool TryReply(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (State.IsEnabled && Judge(caller, command) is not AccessCheckResult.Allowed and var verdict)
+        if (State.IsEnabled && Authorize(caller, command) is not AccessCheckResult.Allowed and var result)
         {
-            verdict.ToReply(index).Write(reply);
+            result.ToReply(index).Write(reply);
             return true;
         }
 
@@ -79,7 +79,7 @@ internal sealed class AccessControl(IStore? store)
     public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).LoginId is not 0 and var loginId ? State.FindUserByLoginId(loginId)?.Name : null;
 
     /// <summary>Returns true if the applied permissions allow a caller to run a command.</summary>
-    public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessCheckResult.Allowed;
+    public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Authorize(caller, command) == AccessCheckResult.Allowed;
 
     /// <summary>Returns true if the command came through a node that did not know that authentication is on.</summary>
     public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
@@ -90,7 +90,7 @@ internal sealed class AccessControl(IStore? store)
     private bool IsOfNode(ReadOnlySpan<byte> command) =>
         NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsLocalOnly(command));
 
-    private AccessCheckResult Judge(CallerMark caller, ReadOnlySpan<byte> command)
+    private AccessCheckResult Authorize(CallerMark caller, ReadOnlySpan<byte> command)
     {
         if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessCheckResult.Allowed;
         if (State.PermissionsOf(caller) is not { } permissions) return AccessCheckResult.Unauthenticated;

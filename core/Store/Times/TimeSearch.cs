@@ -39,7 +39,7 @@ internal sealed class TimeSearch
     public TimeResponse RevisionAt(long dateMs)
     {
         TimeResponse found = Look(dateMs);
-        return found.Verdict == TimeResultKind.Exact ? found
+        return found.Kind == TimeResultKind.Exact ? found
             : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs = Nearest(found, static rejection => rejection.LaterMs) };
     }
 
@@ -48,7 +48,7 @@ internal sealed class TimeSearch
         for (int obstacles = 0; obstacles < ObstaclesMax && beyond(rejection) is not 0 and var dateMs; obstacles++)
         {
             rejection = Look(dateMs);
-            if (rejection.Verdict == TimeResultKind.Exact) return dateMs;
+            if (rejection.Kind == TimeResultKind.Exact) return dateMs;
         }
 
         return 0;

@@ -20,7 +20,7 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
         while (_view?.TryRead(read, out result) != true)
         {
             _view = open();
-            if (!_view.TryRead(Judge, out StoreStatus status) || status == StoreStatus.Ok) continue;
+            if (!_view.TryRead(CheckRevision, out StoreStatus status) || status == StoreStatus.Ok) continue;
             Close();
             return status;
         }
@@ -32,5 +32,5 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
     public void Close() => _view?.Dispose();
 
     /// <summary>Checks whether a state has the revision. A state can always be read at its own applied index, even without history.</summary>
-    private StoreStatus Judge(PublishedRoot root) => revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.CheckRevision(revision, root.AppliedIndex);
+    private StoreStatus CheckRevision(PublishedRoot root) => revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.CheckRevision(revision, root.AppliedIndex);
 }

@@ -89,7 +89,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             throw new ViolationException($"ARC the archive has {wrong.Last.Position}, which is not committed");
         if (LastIndexOn(world.States, _present) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
             throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, but it has been deleted");
-        foreach (RestorableRange stretch in before) JudgeDeletion(stretch);
+        foreach (RestorableRange stretch in before) CheckDeletion(stretch);
     }
 
     /// <summary>Records the node's state before a pass. Call it before each pass of a node that uses the archive.</summary>
@@ -130,7 +130,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         (long, long) claim = (running.Archive!.RestorableIndex, running.AppliedIndex);
         while (seen.AppliedAt.Count < running.AppliedIndex) seen.AppliedAt.Add(node.Now);
-        if (claim != seen.Claim && !node.IsWitness) JudgeClaim(node, running.Archive, seen);
+        if (claim != seen.Claim && !node.IsWitness) CheckClaim(node, running.Archive, seen);
         seen.Claim = claim;
     }
 
@@ -177,7 +177,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// Checks that any restore points deleted from a stretch had expired. A point covers all the time until the next point of its history, so that next point
     /// must be older than the retention period too.
     /// </summary>
-    private void JudgeDeletion(RestorableRange before)
+    private void CheckDeletion(RestorableRange before)
     {
         long lost = before.Last.Index;
         while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept) lost = kept.FirstIndex - 1;
@@ -202,7 +202,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// omit time without a leader, and time before the node had the oldest unarchived entry. It is therefore compared with the lesser of two durations: the
     /// time since this incarnation applied that entry, and the time between that entry and the newest applied one.
     /// </summary>
-    private void JudgeClaim(SimulatedNode node, ArchiveManager keeper, Seen seen)
+    private void CheckClaim(SimulatedNode node, ArchiveManager keeper, Seen seen)
     {
         (long claimed, long applied, CommittedStates branch) = (keeper.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
         if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))

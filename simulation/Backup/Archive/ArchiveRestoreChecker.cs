@@ -48,33 +48,33 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.CheckHoles();
-        Within("the last point", JudgeLastPointAsOperator);
+        Within("the last point", CheckLastPointAsOperator);
         archive.Files.RemoveCorruptedFiles();
-        Within("the last point", JudgeLastCommands);
+        Within("the last point", CheckLastCommands);
         return "";
     }
 
-    public void JudgeAll()
+    public void CheckAll()
     {
         if (world.Divergence.WrongCount > 0) return;
         archive.Files.RemoveCorruptedFiles();
         var listed = ArchiveCatalog.Read(archive.Files);
         var ever = ArchiveCatalog.Read(archive.Files.Copy!);
-        foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => JudgeSpan(archive.Files.Copy!, span));
-        foreach (ArchiveSpan span in listed.Spans) Within($"a time of the span from {span.First.Position}", () => JudgeTimes(listed, span));
+        foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => CheckSpan(archive.Files.Copy!, span));
+        foreach (ArchiveSpan span in listed.Spans) Within($"a time of the span from {span.First.Position}", () => CheckTimes(listed, span));
         if (listed.Spans.Count == 0) return;
         ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
-        JudgeRestore(listed, chosen);
+        CheckRestore(listed, chosen);
         Within($"the span from {chosen.First.Position} with corrupted files", () => CheckCorruptedReads(chosen));
     }
 
     private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
 
-    private static void Within(string what, Action judge)
+    private static void Within(string what, Action check)
     {
         try
         {
-            judge();
+            check();
         }
         catch (Exception wrong) when (wrong is ViolationException or InvalidDataException or RestorePointException)
         {
@@ -86,15 +86,15 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// Checks the last restore point as an operator would. A corrupted file may block the restore only if the error names that file, so that it can be moved
     /// out of the archive.
     /// </summary>
-    private void JudgeLastPointAsOperator()
+    private void CheckLastPointAsOperator()
     {
         try
         {
-            JudgeLastPoint();
+            CheckLastPoint();
         }
         catch (InvalidDataException rejection) when (archive.Files.RemoveCorruptedFiles(rejection.Message))
         {
-            JudgeLastPointAsOperator();
+            CheckLastPointAsOperator();
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// Checks that the default restore point is the cluster's last revision. Dates help to determine which history is the latest, so incorrect clocks may leave
     /// that choice to the operator. They must never cause a wrong result.
     /// </summary>
-    private void JudgeLastPoint()
+    private void CheckLastPoint()
     {
         var catalog = ArchiveCatalog.Read(archive.Files);
         var finder = new PointFinder(archive.Files, catalog);
@@ -166,7 +166,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// Checks that restoring the last point does not replay a version upgrade, a skip or an adoption, because later application code need not reproduce what
     /// came before such a step (B6).
     /// </summary>
-    private void JudgeLastCommands()
+    private void CheckLastCommands()
     {
         if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
         ArchiveSpan span = ArchiveCatalog.Read(archive.Files).Spans.Where(span => world.States.Contains(span.Last.Position))
@@ -186,7 +186,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// <summary>
     /// Loads each full backup of a span, and replays every restore point starting from the first backup, comparing each state with the model.
     /// </summary>
-    private void JudgeSpan(IArchive files, ArchiveSpan span)
+    private void CheckSpan(IArchive files, ArchiveSpan span)
     {
         CommittedStates branch = world.Branches.Of(span.Last.Position);
         foreach (ArchiveFile full in span.Fulls)
@@ -202,12 +202,12 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
                 if (!branch.Contains(replay.Applier.Applied))
                     throw new ViolationException($"{replay.Applier.Applied} is not on the same log branch as {span.Last.Position}");
                 ReadConsistencyChecker.OnRestored(branch, Tool, store.Inner.View());
-                ReadConsistencyChecker.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
+                ReadConsistencyChecker.CheckCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
                 if (ReplicaIn(machine) is { IsRunning: true, Code: { } code }) world.Machine!.OnPublished(Tool, index, code.Machine);
                 if (archive.Files.OnRead is null) world.Contents.Add(Quantity.RestoredPoints);
             }
 
-            new QueryChecker(branch, "a replay").JudgeWhole(store.Inner.Root);
+            new QueryChecker(branch, "a replay").CheckFullState(store.Inner.Root);
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         };
         try
         {
-            JudgeSpan(archive.Files, span);
+            CheckSpan(archive.Files, span);
         }
         catch (InvalidDataException)
         {
@@ -241,7 +241,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// Checks restores to random dates. A date selects the entry during which the recorded date passed through it or, failing that, permanently jumped over it.
     /// The restore must be rejected if the history lists no such entry, or more than one.
     /// </summary>
-    private void JudgeTimes(ArchiveCatalog catalog, ArchiveSpan span)
+    private void CheckTimes(ArchiveCatalog catalog, ArchiveSpan span)
     {
         ArchiveSpan[] spans = [.. catalog.Spans.Where(other => other.History == span.History)];
         LogPosition last = spans.Max(static other => other.Last.Position);
@@ -272,7 +272,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// <summary>
     /// Restores one random point all the way into a new cluster. If the run has an application state machine, the restore tool has its code half of the time.
     /// </summary>
-    private void JudgeRestore(ArchiveCatalog catalog, ArchiveSpan span)
+    private void CheckRestore(ArchiveCatalog catalog, ArchiveSpan span)
     {
         // As with other backups, restored clusters are checked only in runs without application releases and halts.
         if (world.Machine is { MayHalt: true }) return;
@@ -291,7 +291,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
             replay.WriteBackup(bytes => file.Write(bytes.Span));
             replay.ConfirmRestOfRun();
             Entry[] entries = world.Checker.EntriesThrough(world.Branches.Of(span.Last.Position).PositionAt(index));
-            world.Restores.JudgeState(new Backup(Tool, file.WrittenSpan.ToArray(), entries), lacksReplies: lacksCode);
+            world.Restores.CheckState(new Backup(Tool, file.WrittenSpan.ToArray(), entries), lacksReplies: lacksCode);
         });
     }
 }

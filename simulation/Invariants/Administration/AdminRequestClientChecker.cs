@@ -55,10 +55,10 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
     public void OnPass(TimeSpan now)
     {
-        for (int i = _adminRequests.Count - 1; i >= 0; i--) JudgeEnd(_adminRequests[i], now);
+        for (int i = _adminRequests.Count - 1; i >= 0; i--) CheckEnd(_adminRequests[i], now);
     }
 
-    private void JudgeEnd(PendingOrder adminRequest, TimeSpan now)
+    private void CheckEnd(PendingOrder adminRequest, TimeSpan now)
     {
         if (adminRequest.Result is not { } result)
         {

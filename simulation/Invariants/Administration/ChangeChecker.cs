@@ -43,7 +43,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
     public static bool IsMajority(NodeId[] voters, Func<NodeId, bool> agrees) => 2 * voters.Count(agrees) > voters.Length;
 
     /// <summary>Requests a membership change by calling <paramref name="ask"/>, and checks the result.</summary>
-    public void Judge(MembershipChange[] changes, Func<MembershipStatus> ask, TimeSpan now)
+    public void Check(MembershipChange[] changes, Func<MembershipStatus> ask, TimeSpan now)
     {
         (Membership before, MembershipStatus? obstacle, bool hadLease) = (raft.Membership, FindObstacle(raft), raft.HoldsLeaseAt(now));
         NodeId[] Named(bool isVoter) => [.. changes.Where(change => change.Target == MembershipTarget.Voter == isVoter).Select(change => change.Node)];

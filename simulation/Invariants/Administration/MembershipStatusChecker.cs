@@ -69,7 +69,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
 
         bool isTurnedAway = isOther || (heard is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
         if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(heard))) _owed.Add(heard.From);
-        if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) JudgeForgetting(heard, isRead: heard.IsValid && !isOther);
+        if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) CheckProgressReset(heard, isRead: heard.IsValid && !isOther);
     }
 
     public void OnNoticeSent(NodeId target) => _owed.Remove(target);
@@ -115,7 +115,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     /// <summary>
     /// Checks that the leader determines again where its log and the peer's agree. After a frame that it rejected, it may use only responses to later rounds.
     /// </summary>
-    private void JudgeForgetting(in ReceivedFrame heard, bool isRead)
+    private void CheckProgressReset(in ReceivedFrame heard, bool isRead)
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
         if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))

@@ -40,7 +40,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         }
 
         if (happened is not ChangeProposed { Order: null, IsReplacement: false } proposed) return;
-        foreach (MembershipChange change in proposed.Changes) Judge(change, now);
+        foreach (MembershipChange change in proposed.Changes) Check(change, now);
     }
 
     public void OnPass(TimeSpan now)
@@ -82,7 +82,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         (learner.Received, learner.Match, learner.MatchMax) = (received, peer.CountedMatch, Math.Max(learner.MatchMax, peer.CountedMatch));
     }
 
-    private void Judge(in MembershipChange change, TimeSpan now)
+    private void Check(in MembershipChange change, TimeSpan now)
     {
         if (Find(change.Node) is not { Peer: var peer } learner) throw Wrong(change.Node, "changes, without an admin request,");
         if (change.Target == MembershipTarget.Removed)

@@ -72,12 +72,12 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
 
         bool hasChanged = !ReferenceEquals(_members, raft.Membership) || _peerChanges != raft.PeerChanges;
         bool isPublished = !ReferenceEquals(_routes, routes());
-        if (isPublished || hasChanged || now >= _guestsUntil) JudgeRoutes(now);
+        if (isPublished || hasChanged || now >= _guestsUntil) CheckRoutes(now);
         if (now >= _guestsUntil) _guestsUntil = null;
         (_members, _routes, _peerChanges) = (raft.Membership, routes(), raft.PeerChanges);
     }
 
-    private void JudgeRoutes(TimeSpan now)
+    private void CheckRoutes(TimeSpan now)
     {
         foreach (Member left in _members.Members)
         {

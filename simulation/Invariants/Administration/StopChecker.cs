@@ -19,7 +19,7 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
 
     /// <summary>Runs one step of the shutdown, and checks it.</summary>
     /// <returns>True if the shutdown is complete.</returns>
-    public bool Judge(Func<TimeSpan, bool> step, TimeSpan now)
+    public bool Check(Func<TimeSpan, bool> step, TimeSpan now)
     {
         _began ??= now;
         (bool isIdle, NodeId target) = (view.IsIdle, _raft.TransferTarget);
@@ -28,7 +28,7 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
         {
             if (!isIdle && now - _began < limits.Drain) throw Wrong("does not wait for work in progress");
             _drainedAt = now;
-            if (_raft.IsLeader && target.IsNone) JudgeHandOver();
+            if (_raft.IsLeader && target.IsNone) CheckHandOver();
         }
 
         _isHandedOver |= _drainedAt is not null && (_successor.IsNone || _raft is { IsLeader: false, Leader.IsNone: false } || !view.IsConnected(_successor));
@@ -38,7 +38,7 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
         return true;
     }
 
-    private void JudgeHandOver()
+    private void CheckHandOver()
     {
         _successor = _raft.TransferTarget;
         if (!_successor.IsNone && !view.IsConnected(_successor)) throw Wrong($"transfers leadership to {_successor}, which is down");

@@ -34,7 +34,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
             if (node.IsLeader) given.Leaders.Add(node.Id);
             if (given.Pending.Result is not { } result) continue;
             _open.RemoveAt(i);
-            if (!given.IsEstranged) Judge(given, result);
+            if (!given.IsEstranged) Check(given, result);
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
             ? $"as stale, {(world.Queue.Now - addedAt).TotalSeconds:F3} s after it has joined" : null;
     }
 
-    private void Judge(Given given, OrderResult result)
+    private void Check(Given given, OrderResult result)
     {
         string said = $"OPR {given.Node.Id} reports for {given.AdminRequest}: {result.Answer.Status}";
         if (given.HasActed && !result.MayHaveActed)

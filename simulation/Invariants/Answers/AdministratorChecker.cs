@@ -39,7 +39,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.HasForeignDirectory) continue;
-            if (node.Node!.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } permissions) continue;
+            if (node.Node!.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true) is not { IsEnabled: true } permissions) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {
                 if (Admission.Of(permissions, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
@@ -57,7 +57,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         for (int i = _open.Count - 1; i >= 0; i--)
         {
             if (_open[i].Pending.Result is not { } result) continue;
-            Judge(_open[i], result.Answer.Status);
+            Check(_open[i], result.Answer.Status);
             _open.RemoveAt(i);
         }
 
@@ -76,7 +76,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"
             : "";
 
-    private void Judge(Given given, OrderStatus status)
+    private void Check(Given given, OrderStatus status)
     {
         if (given.Branch != world.States || status is not (OrderStatus.Done or OrderStatus.Unauthenticated or OrderStatus.Denied)) return;
         for (long index = given.Index; index <= given.Branch.LastIndex; index++)

@@ -17,7 +17,7 @@ internal static class AdmissionChecker
     private static readonly ServiceAccess[] Kinds = [ServiceAccess.Commands, ServiceAccess.Queries, ServiceAccess.Events, ServiceAccess.Inspect];
 
     /// <summary>Compares the engine's decisions with the model's. Call it after each change of users or roles.</summary>
-    public static void Judge(AccessState permissions, AccessModel model)
+    public static void Check(AccessState permissions, AccessModel model)
     {
         foreach (string user in Callers)
         {
@@ -43,7 +43,7 @@ internal static class AdmissionChecker
                 AccessCheckResult expected = !model.IsEnabled ? AccessCheckResult.Allowed
                     : !model.CredentialIds.ContainsKey(user) ? AccessCheckResult.Unauthenticated
                     : isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
-                if (Admission.Of(permissions, new NamedCaller(user), request).Verdict is var verdict && verdict != expected)
+                if (Admission.Of(permissions, new NamedCaller(user), request).Result is var verdict && verdict != expected)
                     throw new ViolationException($"AUTH at index {permissions.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
             }
         }

@@ -36,7 +36,7 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
     }
 
     /// <summary>Checks that the reply which a client received for an entry matches the model's.</summary>
-    public static void JudgeReply(CommittedStates states, string client, ReadOnlySpan<byte> reply, long index)
+    public static void CheckReply(CommittedStates states, string client, ReadOnlySpan<byte> reply, long index)
     {
         ModelOutcome expected = states.At(index).Outcome;
         if (!reply.SequenceEqual(expected.Reply))
@@ -56,7 +56,7 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
     {
         uint name = Crc32C.Compute(command);
         _failed[name] = client;
-        if (_committed.TryGetValue(name, out long index)) Judge(client, index);
+        if (_committed.TryGetValue(name, out long index)) Check(client, index);
     }
 
     /// <summary>Records a committed entry, and checks it against the commands that were reported as failed.</summary>
@@ -65,7 +65,7 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
         if (!TryReadCommand(entry, out ReadOnlySpan<byte> command)) return;
         uint name = Crc32C.Compute(command);
         _committed.TryAdd(name, entry.Index);
-        if (_failed.TryGetValue(name, out string? client)) Judge(client, entry.Index);
+        if (_failed.TryGetValue(name, out string? client)) Check(client, entry.Index);
     }
 
     /// <summary>Rebuilds the index of commands when the cluster continues on another branch. Only what is committed on that branch counts as applied.</summary>
@@ -78,7 +78,7 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
     /// <summary>
     /// Checks a committed command that was reported as failed. The report is correct if the command's session rejected it when it was applied.
     /// </summary>
-    private void Judge(string client, long index)
+    private void Check(string client, long index)
     {
         if (branches.Current.At(index).Outcome.Status == ModelOutcome.Applied)
             throw new ViolationException($"CMD {client} was notified that its command had failed, but it is applied as entry {index}");

@@ -121,22 +121,22 @@ internal sealed class CommittedStates
         _states.Add(new CommittedState(outcome, _records.State, _sessions.Count) { Administrators = Access.Administrators, Caller = Access.Caller });
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} results in {status} {Convert.ToHexString(reply)}; the model says {outcome}");
-        JudgeHeader();
+        CheckHeader();
         _times.OnCommitted(entry, _records.State.Revision);
         MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0 && entry.Stamp.Level >= FeatureLevel.Third);
         QuotaChecker.OnCommitted(_records.State, index => At(index).Store);
-        QuotaChecker.JudgeUse(_store.Store.Engine.Quotas.Table, _records.State);
-        if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
+        QuotaChecker.CheckUsage(_store.Store.Engine.Quotas.Table, _records.State);
+        if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Check(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
         if (AccessRejection.In(outcome.Reply) != AccessCheckResult.Allowed) _contents.Add(Quantity.AccessRefusals);
         if (_states[^2].Store is { HasHistory: true } before && _records.State.CompactRevision > before.CompactRevision) _contents.Add(Quantity.Compactions);
         int keys = _records.Records.Count;
-        if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();
+        if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) CheckTree();
         if (entry.Index % EntriesBetweenScans != 0) return;
-        JudgeTree();
-        JudgeDigests();
-        JudgePages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
+        CheckTree();
+        CheckDigests();
+        CheckPages(limit: 1 + (int)(entry.Index % 7), bytesMax: 1 + (entry.Index % 97));
     }
 
     /// <summary>The committed entry at an index, from 1 to <see cref="LastIndex"/>.</summary>
@@ -146,14 +146,14 @@ internal sealed class CommittedStates
     public CommittedState At(long index) => _states[(int)index];
 
     /// <summary>Checks the snapshot encoding at the end of a run. See <see cref="SnapshotEncodingChecker"/>.</summary>
-    public void JudgeEncoding()
+    public void CheckEncoding()
     {
         if (LastIndex == 0) return;
-        _times.Judge(_applier.Times.Current);
+        _times.Check(_applier.Times.Current);
         _applier.Publish();
         DeterministicRandom random = new RandomStreams(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();
-        new SnapshotEncodingChecker(_plan, Last).Judge(capture, ref random);
+        new SnapshotEncodingChecker(_plan, Last).Check(capture, ref random);
     }
 
     private void CountSessions(in Entry entry, ApplyStatus status)
@@ -167,7 +167,7 @@ internal sealed class CommittedStates
     /// <summary>
     /// Compares the store's header and counts with the model, because no reply shows which leases have ended or what the leader has compacted.
     /// </summary>
-    private void JudgeHeader()
+    private void CheckHeader()
     {
         (StoreEngine engine, ModelState state) = (((IStore)_store.Store).Engine, _records.State);
         (long, long, long, long) shown = (engine.Header.CompactRevision, engine.Header.Clock.NowMs, engine.Leases.Count, engine.Keys.Live.Count);
@@ -175,7 +175,7 @@ internal sealed class CommittedStates
         if (shown != expected) throw new ViolationException($"STORE at index {LastIndex} oldest revision, clock, leases and keys are {shown}; the model says {expected}");
     }
 
-    private void JudgeTree()
+    private void CheckTree()
     {
         int levels = _store.Store.Engine.Keys.Validate();
         _contents.RecordMax(Quantity.TreeLevels, levels);
@@ -184,7 +184,7 @@ internal sealed class CommittedStates
     }
 
     /// <summary>Checks that every remembered digest is unchanged, and that the newest digests and the periodically spaced ones are remembered (S2).</summary>
-    private void JudgeDigests()
+    private void CheckDigests()
     {
         for (int index = 1; index <= LastIndex; index++)
         {
@@ -195,7 +195,7 @@ internal sealed class CommittedStates
     }
 
     /// <summary>Checks that each page of a scan has as many records as its two limits allow, and at least one.</summary>
-    private void JudgePages(int limit, long bytesMax)
+    private void CheckPages(int limit, long bytesMax)
     {
         _applier.Publish();
         _applier.Validate();

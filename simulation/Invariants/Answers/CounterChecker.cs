@@ -61,7 +61,7 @@ internal sealed class CounterChecker
 
     /// <summary>Checks the final counts in the store at the end of a run.</summary>
     /// <param name="read">Returns the count of a key.</param>
-    public void JudgeEnd(Func<string, long> read)
+    public void CheckEnd(Func<string, long> read)
     {
         foreach ((string key, Book book) in _books)
         {

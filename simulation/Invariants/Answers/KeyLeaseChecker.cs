@@ -29,14 +29,14 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
     {
         world.Contents.Add(Quantity.ExpiredLeases);
         _expiredAt[(lease.Id, lease.Granted)] = world.Queue.Now;
-        Judge(lease);
+        Check(lease);
     }
 
     /// <summary>Records that a client has learned that a grant or renewal was applied.</summary>
     public void OnRenewed(ModelLease lease, TimeSpan sentAt)
     {
         if (sentAt >= _renewedAt.GetValueOrDefault((lease.Id, lease.Granted))) _renewedAt[(lease.Id, lease.Granted)] = sentAt;
-        Judge(lease);
+        Check(lease);
     }
 
     /// <summary>Records that a client was told that its key is the oldest. The client holds the lock for as long as it can rely on its lease.</summary>
@@ -56,7 +56,7 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
         if (_holder?.Client == client) _holder = null;
     }
 
-    private void Judge(ModelLease lease)
+    private void Check(ModelLease lease)
     {
         if (world.Branches.HasForked || !_expiredAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan at) || !IsPromised(lease, at)) return;
         TimeSpan lived = at - _renewedAt[(lease.Id, lease.Granted)];

@@ -18,15 +18,15 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         new(ModelState.Text(entry.Key), ModelState.Text(entry.Value), entry.CreateRevision, entry.Revision, entry.Version, entry.Lease);
 
     /// <summary>Checks that a state which was restored from a snapshot has the model's history, leases and quotas.</summary>
-    public void JudgeWhole(PublishedRoot root)
+    public void CheckFullState(PublishedRoot root)
     {
         Ask(root, new StoreQuery.Leases(FromId: 0));
-        QuotaChecker.JudgeWhole(root, states.At(root.AppliedIndex).Store);
+        QuotaChecker.CheckFullState(root, states.At(root.AppliedIndex).Store);
         long oldest = states.At(root.AppliedIndex).Store.CompactRevision;
         if (oldest > 0) new WatchChecker(who, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
     }
 
-    public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Execute(root, query));
+    public void Ask(PublishedRoot root, StoreQuery query) => Check(query, QueryReader.Execute(root, query));
 
     /// <summary>Checks that a reader is never told that a revision which it has already received lies in the future, however far its node lags.</summary>
     public void AskAtAcknowledged(PublishedRoot root, long revision, ReadConsistency consistency)
@@ -36,7 +36,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
             throw new ViolationException($"PAST {who} reads at its own revision {revision}, but gets {actual.Status} at index {actual.AppliedIndex}");
     }
 
-    public void Judge(StoreQuery query, StoreResponse actual)
+    public void Check(StoreQuery query, StoreResponse actual)
     {
         ModelState state = states.At(actual.AppliedIndex).Store;
         if (actual.Status == StoreStatus.Compacted && actual.CompactRevision > state.CompactRevision && actual.CompactRevision <= CompactedTo) return;

@@ -29,7 +29,7 @@ internal static class QuotaChecker
     }
 
     /// <summary>Checks that the usage which a node reports and enforces matches the model's.</summary>
-    public static void JudgeUse(QuotaTable quotas, ModelState state)
+    public static void CheckUsage(QuotaTable quotas, ModelState state)
     {
         foreach ((Quota quota, PrefixUsage use) in quotas.Prefixes)
         {
@@ -40,7 +40,7 @@ internal static class QuotaChecker
     }
 
     /// <summary>Checks the quotas and lease owners of a state that may have been restored from a snapshot.</summary>
-    public static void JudgeWhole(PublishedRoot root, ModelState state)
+    public static void CheckFullState(PublishedRoot root, ModelState state)
     {
         string shown = TextOf(root.Quotas.All.SelectMany(quota => ModelLimit.Of(quota, 0)), root.LeasesByOwner);
         string expected = TextOf(state.Limits, state.Leases.Values.Where(lease => !lease.IsImplicit).CountBy(lease => lease.Owner));

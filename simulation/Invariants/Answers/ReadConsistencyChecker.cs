@@ -38,7 +38,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     }
 
     /// <summary>Checks that a node has as many sessions and keys as the model.</summary>
-    public static void JudgeCounts(CommittedStates states, NodeId node, int sessions, in KeyValueView view)
+    public static void CheckCounts(CommittedStates states, NodeId node, int sessions, in KeyValueView view)
     {
         CommittedState state = states.At(view.AppliedIndex);
         if (sessions != state.Sessions || view.Count != state.Records.Count)
@@ -67,7 +67,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     }
 
     /// <summary>Checks one key's value in an exposed state.</summary>
-    public static void JudgeValue(CommittedStates states, NodeId node, string key, in KeyValueView view)
+    public static void CheckValue(CommittedStates states, NodeId node, string key, in KeyValueView view)
     {
         byte[] name = Encoding.UTF8.GetBytes(key);
         view.TryGet(name, out KeyValueRecord? shown);
@@ -77,7 +77,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     }
 
     /// <summary>Checks all keys with a prefix in an exposed state.</summary>
-    public static void JudgeScan(CommittedStates states, string client, string prefix, long index, List<KeyValueRecord> found)
+    public static void CheckScan(CommittedStates states, string client, string prefix, long index, List<KeyValueRecord> found)
     {
         if (states.At(index).FindDifference(StoreModel.Text(Encoding.UTF8.GetBytes(prefix)), found) is { } difference)
             throw new ViolationException($"SCAN {client} got in '{prefix}' at index {index} {difference}");
@@ -87,7 +87,7 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     /// <param name="what">A description of which node read what, for error messages.</param>
     /// <param name="acknowledged">The value of <see cref="Acknowledged"/> when the read was requested.</param>
     /// <param name="source">The last entry of the state that the result came from.</param>
-    public void JudgeFreshness(string what, LogPosition acknowledged, LogPosition source)
+    public void CheckFreshness(string what, LogPosition acknowledged, LogPosition source)
     {
         if (source < acknowledged)
             throw new ViolationException($"FRESH {what} is from entry {source}, but before it began, a response had already come from entry {acknowledged}");

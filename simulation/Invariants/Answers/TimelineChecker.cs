@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// </summary>
 internal sealed class TimelineChecker
 {
-    private const int EntriesJudgedMax = 64;
+    private const int EntriesCheckedMax = 64;
 
     private readonly List<Dated> _entries = [];
     private RecordedDate? _date;
@@ -28,32 +28,32 @@ internal sealed class TimelineChecker
         if (_date?.DateMsAt(_time) is { } dateMs) _entries.Add(new Dated(entry.Index, revision, reachedMs ?? dateMs, dateMs));
     }
 
-    public void Judge(Timeline? timeline)
+    public void Check(Timeline? timeline)
     {
         if (timeline is null != (_entries.Count == 0))
             throw new ViolationException($"TIME {_entries.Count} entries have a date, but the timeline does not agree");
         if (timeline is null) return;
         var search = new TimeSearch(Timeline.Read(timeline.ToBytes())!, _entries[^1].DateMs);
-        for (int i = _entries.Count - 1; i > 0; i -= 1 + (_entries.Count / EntriesJudgedMax))
+        for (int i = _entries.Count - 1; i > 0; i -= 1 + (_entries.Count / EntriesCheckedMax))
         {
             Dated entry = _entries[i];
             long secondMs = entry.DateMs / 1000 * 1000;
-            foreach (long dateMs in (ReadOnlySpan<long>)[secondMs, secondMs + 1000, entry.DateMs - 1, entry.DateMs, entry.ReachedMs + 1]) JudgeTime(search, dateMs);
+            foreach (long dateMs in (ReadOnlySpan<long>)[secondMs, secondMs + 1000, entry.DateMs - 1, entry.DateMs, entry.ReachedMs + 1]) CheckTime(search, dateMs);
             if (entry.Revision == entry.Index && timeline.TimeOf(entry.Index) is var span
                 && (span.EarlierMs > entry.DateMs || span.LaterMs < entry.DateMs || span.LaterMs - span.EarlierMs >= 1000))
                 throw new ViolationException($"TIME revision {entry.Index} was created at {entry.DateMs}, but the timeline says {span}");
         }
     }
 
-    private void JudgeTime(TimeSearch search, long dateMs)
+    private void CheckTime(TimeSearch search, long dateMs)
     {
         TimeResponse response = search.RevisionAt(dateMs);
         long? truth = RevisionAt(dateMs);
-        if (response.Verdict == TimeResultKind.Exact ? response.Revision != truth : truth is not null && dateMs % 1000 == 0)
+        if (response.Kind == TimeResultKind.Exact ? response.Revision != truth : truth is not null && dateMs % 1000 == 0)
             throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, but the timeline says {response}");
         foreach (long nearestMs in (ReadOnlySpan<long>)[response.EarlierMs, response.LaterMs])
         {
-            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Verdict != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
+            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Kind != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
                 throw new ViolationException($"TIME the rejection of {dateMs} suggests {nearestMs}, for which the timeline says {nearest}");
         }
     }

@@ -31,7 +31,7 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
     public void AskForProgress(CommittedStates states, PublishedRoot root)
     {
         // A node that has not caught up with the watch has no progress to report.
-        if (_cursor.NextRevision - 1 <= root.AppliedIndex) Judge(states, root.AppliedIndex, _cursor.Progress());
+        if (_cursor.NextRevision - 1 <= root.AppliedIndex) Check(states, root.AppliedIndex, _cursor.Progress());
     }
 
     /// <summary>Reads and checks all events that a state has for the watch.</summary>
@@ -45,7 +45,7 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
             StoreStatus status = _cursor.Read(root, batches);
             if (status is StoreStatus.Compacted or StoreStatus.UpgradeRequired && status == states.At(root.AppliedIndex).Store.StatusOf(_next)) return false;
             if (status != StoreStatus.Ok) throw Wrong($"ends as {status} at index {root.AppliedIndex}, which is incorrect");
-            foreach (WatchBatch batch in batches) Judge(states, root.AppliedIndex, batch);
+            foreach (WatchBatch batch in batches) Check(states, root.AppliedIndex, batch);
             if (_cursor.NextRevision == before) break;
         }
         while (_cursor.IsBehind(root));
@@ -53,7 +53,7 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
         return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Wrong($"has read all of index {root.AppliedIndex}, but lacks {missed}") : true;
     }
 
-    public void Judge(CommittedStates states, long appliedIndex, WatchBatch batch)
+    public void Check(CommittedStates states, long appliedIndex, WatchBatch batch)
     {
         if (batch.Revision > appliedIndex || batch.Revision < _next - (batch.Events.Count == 0 ? 1 : 0))
             throw Wrong($"gets revision {batch.Revision} from a node at index {appliedIndex}");

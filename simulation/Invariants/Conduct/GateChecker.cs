@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// </summary>
 internal static class GateChecker
 {
-    public static void Judge(Node node, TimeSpan now)
+    public static void Check(Node node, TimeSpan now)
     {
         RaftNode raft = node.Raft;
         bool shows = node.DoubtIndex == 0 && !raft.IsAbandoned && !raft.IsWitness && raft.MayShow(node.AppliedIndex);

@@ -71,7 +71,7 @@ internal sealed class NodeBehaviorChecker
         _stamps = new StampChecker(_raft);
         Requests = new RequestChecker(node, options, network, reads);
         Deadlines = new DeadlineChecker(node, options, reads);
-        GateChecker.Judge(node, now);
+        GateChecker.Check(node, now);
     }
 
     public RequestChecker Requests { get; }
@@ -170,7 +170,7 @@ internal sealed class NodeBehaviorChecker
         _reports.OnPass();
         Requests.OnPass();
         Deadlines.OnPass(_now);
-        GateChecker.Judge(_node, _now);
+        GateChecker.Check(_node, _now);
     }
 
     public void OnAdminRequest(PendingOrder adminRequest)

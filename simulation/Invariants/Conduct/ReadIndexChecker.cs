@@ -97,7 +97,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
             case MessageKind.ReadIndexRequest:
                 ReadIndexRequest question = ReceivedFrame.Read<ReadIndexRequest>(frame);
                 _asked.TryAdd((target, question.Id), _arrivals);
-                if (question.Endorsement is { } word) JudgeEndorsement(target, word);
+                if (question.Endorsement is { } word) CheckEndorsement(target, word);
                 break;
             case MessageKind.ReadIndexResponse when ReceivedFrame.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
                 string what = $"gives {target} a read index";
@@ -106,7 +106,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
                 // An endorsement is valid for the time at which it was sent. A later leader may have committed entries since then, so the follower's own
                 // checker covers that case.
-                if (!isEndorsed || request.Committed.Term <= _raft.Term) JudgeIndex(what, response.Index, request);
+                if (!isEndorsed || request.Committed.Term <= _raft.Term) CheckIndex(what, response.Index, request);
                 if (!isEndorsed && !IsConfirmedHere(request))
                     throw Wrong($"{what}, but no quorum has endorsed the request or responded to a round that was sent after the request arrived");
                 break;
@@ -122,10 +122,10 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         OwnRead read = _reads[at];
         _reads.RemoveAt(at);
         if (!isServed) return;
-        JudgeIndex("serves a read from its state", node.AppliedIndex, read.Arrival);
+        CheckIndex("serves a read from its state", node.AppliedIndex, read.Arrival);
         if (IsConfirmedHere(read.Arrival)) return;
         if (read.GivenIndex < 0) throw Wrong("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
-        JudgeIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
+        CheckIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
     }
 
     /// <summary>
@@ -171,7 +171,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     private bool IsQuorum(NodeId follower, Endorsement word) => word.Term == _raft.Term && Majorities.Agree(
         _raft.Membership, member => member.Id == node.Id || (member.Id == follower && (member.Identity.IsNone || member.Identity == word.Directory)));
 
-    private void JudgeEndorsement(NodeId leader, Endorsement word)
+    private void CheckEndorsement(NodeId leader, Endorsement word)
     {
         if (!_takeEndorsements.Contains(leader)) throw Wrong($"endorses {leader}, whose release drops such a request");
         if (!_raft.Counts) throw Wrong($"endorses {leader}, although it may have forgotten a vote");
@@ -191,7 +191,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         return arrival.Number <= (arrival.MayUseLease ? _led : _confirmed);
     }
 
-    private void JudgeIndex(string what, long index, in Arrival arrival)
+    private void CheckIndex(string what, long index, in Arrival arrival)
     {
         if (index < arrival.Committed.Index && isKept(arrival.Committed))
             throw Wrong($"{what}: index {index}, although entry {arrival.Committed} was committed before the read arrived");

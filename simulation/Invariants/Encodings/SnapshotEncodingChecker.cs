@@ -27,20 +27,20 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
     /// Checks the first piece of the sessions, and the first piece of the records of feature level 0.1. The store's history is checked wherever a node restores
     /// it.
     /// </summary>
-    public void Judge(SnapshotCapture capture, ref DeterministicRandom random)
+    public void Check(SnapshotCapture capture, ref DeterministicRandom random)
     {
         var piece = new ArrayBufferWriter<byte>();
-        SnapshotSection? judged = null;
-        for (; judged != SnapshotSection.State && capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount())
+        SnapshotSection? checkedSection = null;
+        for (; checkedSection != SnapshotSection.State && capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount())
         {
-            if (section == judged || section is not (SnapshotSection.Sessions or SnapshotSection.State)) continue;
-            judged = section;
+            if (section == checkedSection || section is not (SnapshotSection.Sessions or SnapshotSection.State)) continue;
+            checkedSection = section;
             bool hasHistory = section == SnapshotSection.State && piece.WrittenSpan.StartsWith(StoreCapture.Mark);
-            if (piece.WrittenCount <= PieceBytesMax && !hasHistory) Judge(section, piece.WrittenSpan.ToArray(), ref random);
+            if (piece.WrittenCount <= PieceBytesMax && !hasHistory) Check(section, piece.WrittenSpan.ToArray(), ref random);
         }
     }
 
-    public void Judge(SnapshotSection section, byte[] piece, ref DeterministicRandom random)
+    public void Check(SnapshotSection section, byte[] piece, ref DeterministicRandom random)
     {
         var model = new PieceModel(piece);
         if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest said) is not { } applier)
@@ -48,7 +48,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
         if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= _options.PieceBytes)
             throw Wrong(section, piece, "extends beyond its size");
         Digests truth = DigestsOf(applier, default);
-        JudgeChain(section, piece, truth, ref random);
+        CheckChain(section, piece, truth, ref random);
         for (int round = 0; round < Changes; round++)
         {
             byte[] changed = Change(piece, model.Fields, ref random);
@@ -98,7 +98,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
     /// <summary>
     /// Checks that the running digest distinguishes replicas that differ in an earlier entry, or in the term, index, time, kind or payload of the current one.
     /// </summary>
-    private void JudgeChain(SnapshotSection section, byte[] piece, Digests truth, ref DeterministicRandom random)
+    private void CheckChain(SnapshotSection section, byte[] piece, Digests truth, ref DeterministicRandom random)
     {
         var difference = (Difference)random.Between((int)Difference.Past, (int)Difference.Payload);
         Digests other = DigestsOf(Restore(section, piece, out _, difference: difference)!, difference);

@@ -43,8 +43,8 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
     /// <param name="owesOlder">Whether the step completed a checkpoint on a node that has free space and is configured to keep several checkpoints.</param>
     public void OnStep(bool owesOlder)
     {
-        if (_deletedPages.Count > 0) JudgeDeletedPages();
-        if (owesOlder && _hasDeletedFallback) JudgeDeletedSnapshots();
+        if (_deletedPages.Count > 0) CheckDeletedPages();
+        if (owesOlder && _hasDeletedFallback) CheckDeletedSnapshots();
         _deletedPages.Clear();
         _deletedSnapshots.Clear();
         _hasDeletedFallback = false;
@@ -61,7 +61,7 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
     /// Checks that no remaining checkpoint refers to a deleted page. A checkpoint that was set aside counts until a snapshot reaches the same index, because
     /// the operator may put its missing page back.
     /// </summary>
-    private void JudgeDeletedPages()
+    private void CheckDeletedPages()
     {
         IReadOnlyList<string> names = disk.Shown();
         long newest = names.Where(CheckpointFile.IsSnapshot).Select(CheckpointFile.IndexOf).Append(0).Max();
@@ -74,7 +74,7 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
         }
     }
 
-    private void JudgeDeletedSnapshots()
+    private void CheckDeletedSnapshots()
     {
         IReadOnlyList<string> names = disk.Shown();
         if (names.Where(CheckpointFile.IsSnapshot).ToArray() is not [var only] || names.Any(CheckpointFile.IsSetAside)) return;

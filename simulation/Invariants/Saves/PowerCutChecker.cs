@@ -22,7 +22,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
     /// </summary>
     public void Before(in DiskOperation operation)
     {
-        if (operation.Kind is DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) Judge();
+        if (operation.Kind is DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) Check();
         _hasChanged |= operation.Kind is DiskOperationKind.Rename or DiskOperationKind.Delete
             && operation.File.StartsWith("snapshot", StringComparison.Ordinal) && disk.Exists(operation.File);
         if (operation.Kind == DiskOperationKind.Delete && CheckpointFile.IsSnapshot(operation.File) && disk.Exists(operation.File)) OnDeleting(operation.File);
@@ -32,7 +32,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
     /// Checks every possible outcome of a power loss now. A startup uses the newest snapshot that it finds, so each snapshot that could be the newest must be
     /// complete, and must reach the log.
     /// </summary>
-    public void Judge()
+    public void Check()
     {
         if (!_hasChanged) return;
         _hasChanged = false;
@@ -45,7 +45,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         foreach (SurvivingFile newest in snapshots.Where(file => CheckpointFile.IndexOf(file.Name) >= certain && !CheckpointFile.IsSetAside(file.Inode.Name)))
         {
             if (!newest.Inode.IsDurable()) throw Lost($"with a part of {newest.Name}");
-            JudgePages(newest, files);
+            CheckPages(newest, files);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
     /// </summary>
     private bool IsOutOfReach(SurvivingFile snapshot) => snapshot.IsNameCertain && superseded.Contains(snapshot.Name) && !disk.Exists(snapshot.Name);
 
-    private void JudgePages(SurvivingFile snapshot, List<SurvivingFile> files)
+    private void CheckPages(SurvivingFile snapshot, List<SurvivingFile> files)
     {
         List<NamedPage> pages = CheckpointFile.Read(snapshot.Inode).Pages;
         if (pages.Count == 0) return;

@@ -68,7 +68,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
 
     /// <summary>Checks that a halt is justified. Crashes and power losses alone must never make a replica reject its files (U15).</summary>
     /// <param name="replica">A replica that has halted because of its files.</param>
-    public void JudgeHalt(Replica replica)
+    public void CheckHalt(Replica replica)
     {
         string? open = replica.Code!.Durable!.Directories.Current?.Path;
 

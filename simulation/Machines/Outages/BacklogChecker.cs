@@ -27,7 +27,7 @@ internal sealed class BacklogChecker
 
     /// <param name="bytes">The total size of the events of both services.</param>
     /// <param name="tallies">The states of the two services.</param>
-    public void Judge(long bytes, ReadOnlySpan<RelayService.Tally> tallies)
+    public void Check(long bytes, ReadOnlySpan<RelayService.Tally> tallies)
     {
         if (bytes > _bytesMax) throw new ViolationException($"OWN two services keep {bytes} bytes of events, but their bounds allow only {_bytesMax} (U14)");
         foreach (RelayService.Tally tally in tallies)

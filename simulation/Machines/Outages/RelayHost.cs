@@ -49,7 +49,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         long unapplied = running.Raft.Log.LastIndex - running.AppliedIndex;
         if (unapplied > _unappliedMax) Books.Backlog.Allow(unapplied - _unappliedMax);
         _unappliedMax = Math.Max(_unappliedMax, unapplied);
-        Books.Backlog.Judge(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
+        Books.Backlog.Check(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
 
         if (tenure?.IsActive ?? true) Array.ForEach(_couriers, Run);
         if (!Books.MayRunTimersAndCalls || world.Queue.Now < _ordersAt) return;

@@ -12,7 +12,7 @@ internal sealed class AlarmModel(ServiceCodec codec)
     private readonly CallChecker _calls = new();
     private readonly FailureChecker _failures = new();
 
-    public void Judge(Applied<IStateMachine, byte[], byte[]> applied)
+    public void Check(Applied<IStateMachine, byte[], byte[]> applied)
     {
         (ApplyContext context, MachineCoverage.Decoded step) = (applied.Context, codec.Decode(applied.Command, applied.Reply));
         if (step.Command is AlarmService.Snooze && context.Version < 2)

@@ -63,7 +63,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     }
 
     /// <summary>The variant in which all nodes run one release and none halts, so its backups are restored.</summary>
-    public static MachineDefinition Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
+    public static MachineDefinition Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Check)
     {
         IsService = true,
         MayRequireAuthentication = true,

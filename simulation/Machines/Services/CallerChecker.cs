@@ -10,7 +10,7 @@ internal static class CallerChecker
 {
     /// <param name="context">The context with which a node passed an entry to the service.</param>
     /// <param name="model">The model's state after that entry.</param>
-    public static void Judge(in ApplyContext context, CommittedState model)
+    public static void Check(in ApplyContext context, CommittedState model)
     {
         if (AccessRejection.In(model.Outcome.Reply) is not AccessCheckResult.Allowed and var verdict)
             throw new ViolationException($"AUTH a service applies entry {context.Index}; the model says {verdict}");

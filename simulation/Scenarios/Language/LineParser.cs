@@ -49,7 +49,7 @@ internal sealed class LineParser(Scenario scenario)
     private void Read(Words words, TimeSpan? at)
     {
         if (TryReadFate(words)) return;
-        if (words.Peek == "expect" && TryReadVerdict(words)) return;
+        if (words.Peek == "expect" && TryReadExpectedResult(words)) return;
         if (_operations.TryRead(words) is { } operations)
         {
             foreach (OperationStep operation in operations) scenario.Statements.Add(new DoStatement(words.Line, at, operation));
@@ -104,7 +104,7 @@ internal sealed class LineParser(Scenario scenario)
         return new FinishStatement(words.Line, at, left);
     }
 
-    private bool TryReadVerdict(Words words)
+    private bool TryReadExpectedResult(Words words)
     {
         words.Skip("expect");
         if (words.Peek is not ("violation" or "stuck" or "undecided" or "unrecoverable"))
@@ -113,9 +113,9 @@ internal sealed class LineParser(Scenario scenario)
             return false;
         }
 
-        if (scenario.ExpectedVerdict is { } earlier) throw words.Wrong($"a run has only one verdict, and '{earlier}' is already expected; remove one");
+        if (scenario.ExpectedResult is { } earlier) throw words.Wrong($"a run has only one verdict, and '{earlier}' is already expected; remove one");
         string verdict = words.Next("a verdict");
-        scenario.ExpectedVerdict = words.AtEnd ? verdict : $"{verdict} {words.Next("a tag")}";
+        scenario.ExpectedResult = words.AtEnd ? verdict : $"{verdict} {words.Next("a tag")}";
         words.End();
         return true;
     }

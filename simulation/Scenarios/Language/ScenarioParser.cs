@@ -46,7 +46,7 @@ internal sealed class ScenarioParser
         if (!scenario.IsRecorded) settings.CheckWitnesses();
         if (!scenario.IsRecorded && scenario.Presets.Count > 0) PresetParser.CheckTerms(scenario, _lines[next - 1]);
         ReadBlock(scenario, new LineParser(scenario), next, null);
-        if (scenario.Statements.Count > 0 || scenario.ExpectedVerdict is not null) return scenario;
+        if (scenario.Statements.Count > 0 || scenario.ExpectedResult is not null) return scenario;
         throw new ScenarioSyntaxException(_name, _lines.Count == 0 ? 1 : _lines[^1].Line, "nothing happens in this scenario; add steps, or 'finish'");
     }
 

@@ -30,7 +30,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     /// <summary>Checks a write before it is attempted. The write is an entire batch, part of a batch, or something that overtakes the batches.</summary>
     public void OnWrite(PersistBatch write)
     {
-        if (write.Recovery == RecoveryReason.None) JudgeEndOfRecovery(write, Waiting.Peek());
+        if (write.Recovery == RecoveryReason.None) CheckEndOfRecovery(write, Waiting.Peek());
         if (write.TruncateFrom is { } from && !Waiting.Any(batch => batch.TruncateFrom == from && batch.RestartsBehind == write.RestartsBehind))
             throw new ViolationException($"DUR {node} truncates its log at {from} for a snapshot up to {write.RestartsBehind}, but no batch asks for that");
         if (write.DropBefore is not { } drop) return;
@@ -57,7 +57,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         }
     }
 
-    private void JudgeEndOfRecovery(PersistBatch write, PersistBatch batch)
+    private void CheckEndOfRecovery(PersistBatch write, PersistBatch batch)
     {
         bool isWithLast = batch.Fills.Count > 0
             ? write.Fills.Count > 0 && write.Fills[^1].Index == batch.Fills[^1].Index

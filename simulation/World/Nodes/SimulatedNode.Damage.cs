@@ -163,7 +163,7 @@ internal sealed partial class SimulatedNode
 
         // Remove the capacity limit. A full disk may delay the startup, which says nothing about the disk's contents.
         copy.CapacityBytes = long.MaxValue;
-        StartupChecker judge = CreateStartupChecker();
+        StartupChecker startupChecker = CreateStartupChecker();
         try
         {
             bool isRepaired = BeginLife(copy).IsRepaired;
@@ -172,8 +172,8 @@ internal sealed partial class SimulatedNode
                 new WriteAheadLog(copy, LogOptions()), new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store),
                 MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
             found.Restore?.Dispose();
-            judge.OnStarted(found, Durable.Settled, ReadTruth(copy));
-            Home.Recoveries.JudgeClaim(Position, Id, found, _mayLackUnsynced, judge.MayClaimCorruption(Durable.Settled), judge.Corruption);
+            startupChecker.OnStarted(found, Durable.Settled, ReadTruth(copy));
+            Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced, startupChecker.MayClaimCorruption(Durable.Settled), startupChecker.Corruption);
             string corruption = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) corruption = $"{repairs} regions to repair; {corruption}";
@@ -181,7 +181,7 @@ internal sealed partial class SimulatedNode
         }
         catch (StorageDamagedException unusable)
         {
-            judge.OnRejected(unusable.Message);
+            startupChecker.OnRejected(unusable.Message);
             return (DiskFinding.Unusable, unusable.Message);
         }
     }

@@ -55,7 +55,7 @@ internal sealed partial class SimulatedNode
         if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true }) Faults.Spares?.KeepsAll = false;
     }
 
-    private void JudgeDiskStep()
+    private void CheckDiskStep()
     {
         Syncs.OnStep();
         Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);

@@ -237,7 +237,7 @@ internal sealed partial class SimulatedNode
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
         bool isOwn = halted.Name == MachineDefinition.Name;
         bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
-        if (Durability is not null && DurableHost.IsOfFiles(replica?.Fault)) Durability.JudgeHalt(replica!);
+        if (Durability is not null && DurableHost.IsOfFiles(replica?.Fault)) Durability.CheckHalt(replica!);
         else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)
             throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
     }

@@ -165,7 +165,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void ChangeMembership(MembershipChange[] changes)
     {
-        _administration!.Changes.Judge(changes, () => Running.ChangeMembership(changes, Now), Now);
+        _administration!.Changes.Check(changes, () => Running.ChangeMembership(changes, Now), Now);
         OnInput();
     }
 
@@ -230,7 +230,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnDiskDone()
     {
         long ticket = _worker.FinishStep();
-        JudgeDiskStep();
+        CheckDiskStep();
         ShowMisdirectedWrite();
         if (ticket > 0)
         {
@@ -248,8 +248,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IReadOnlyList<Page> pages = _snapshots.IsSaving ? [.. Pages?.Store.Volume.Pages ?? []] : [];
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
-        JudgeDiskStep();
-        Faults.Cuts!.Judge();
+        CheckDiskStep();
+        Faults.Cuts!.Check();
         Faults.Spares!.OnStep(owesOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskAtEase && _plan.Disk.SnapshotsRetained > 1);
         if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
@@ -293,8 +293,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
         bool wasRepaired = wasCorrupted && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
         if (wasRepaired) _world.Contents.Add(Quantity.MendedStates);
-        if ((Running.AppliedIndex != applied || wasRepaired) && !HasDiverged && !LacksData) JudgeRestored();
-        if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
+        if ((Running.AppliedIndex != applied || wasRepaired) && !HasDiverged && !LacksData) CheckRestored();
+        if (result is SnapshotResult.Reloaded && MustMatchModel) new QueryChecker(Branch, $"{Id}, after a reload,").CheckFullState(_store!.Inner.NewestRoot());
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
@@ -332,7 +332,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IReadOnlyList<string> before = IsCorrupted ? Disk.Shown() : [];
         Syncs.BeginScrub();
         OnScrubbed(_snapshots.Scrub(), isLog: false);
-        if (IsCorrupted) CorruptedSnapshotChecker.JudgeFind(Id, before, Disk.Shown());
+        if (IsCorrupted) CorruptedSnapshotChecker.CheckAfterScrub(Id, before, Disk.Shown());
     }
 
     /// <summary>Returns the current value of a key in the node's store, or null if the key is absent.</summary>
@@ -554,7 +554,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             return new NodeResponse { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
         }
 
-        ReadConsistencyChecker.JudgeValue(Branch, Id, request.Key, view);
+        ReadConsistencyChecker.CheckValue(Branch, Id, request.Key, view);
         return new NodeResponse { ReadStatus = ReadStatus.Ready, View = view, Branch = Branch, Value = ValueOf(request.Key) };
     }
 

@@ -66,7 +66,7 @@ internal sealed partial class SimulatedNode : IStopView
     public void OnStopPoll()
     {
         _conduct!.Begin(Now);
-        bool isOver = _stopChecker!.Judge(_stop!.Step, Now);
+        bool isOver = _stopChecker!.Check(_stop!.Step, Now);
         OnInput();
         if (!isOver)
         {
@@ -99,7 +99,7 @@ internal sealed partial class SimulatedNode : IStopView
     }
 
     /// <summary>Checks that a node that shut down gracefully finds no torn writes at startup.</summary>
-    private void JudgeStart(NodeRecovery recovery, bool wasAsStopped)
+    private void CheckStartup(NodeRecovery recovery, bool wasAsStopped)
     {
         if (wasAsStopped && !IsCorrupted && recovery.Storage.TornBytes > 0)
             throw new ViolationException($"STOP {Id} has shut down cleanly, but finds {recovery.Storage.TornBytes} torn bytes");

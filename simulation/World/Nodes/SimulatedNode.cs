@@ -223,8 +223,8 @@ internal sealed partial class SimulatedNode
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
-        StartupChecker? judge = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
-        _truth = _truth with { Corruption = judge?.Corruption ?? default };
+        StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
+        _truth = _truth with { Corruption = startupChecker?.Corruption ?? default };
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
@@ -240,9 +240,9 @@ internal sealed partial class SimulatedNode
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimCorruption(Durable.Settled) ?? false, _truth.Corruption);
-        judge?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
-        JudgeStart(recovery, wasAsStopped);
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, startupChecker?.MayClaimCorruption(Durable.Settled) ?? false, _truth.Corruption);
+        startupChecker?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
+        CheckStartup(recovery, wasAsStopped);
         _truth = _truth with { Corruption = default };
         _world.Contents.Add(Quantity.Starts);
         Home.Checker.OnRecovered(Position, Id, recovery);
@@ -268,7 +268,7 @@ internal sealed partial class SimulatedNode
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
         Pages?.HasStarted = true;
-        WatchSaves(hasLostSnapshot: judge?.Corruption.HasFlag(PastCorruption.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
+        WatchSaves(hasLostSnapshot: startupChecker?.Corruption.HasFlag(PastCorruption.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new NodeBehaviorChecker(
@@ -281,7 +281,7 @@ internal sealed partial class SimulatedNode
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
-        if (Node.AppliedIndex > 0 && !HasDiverged && !LacksData) JudgeRestored();
+        if (Node.AppliedIndex > 0 && !HasDiverged && !LacksData) CheckRestored();
         ScheduleWake();
     }
 
@@ -423,10 +423,10 @@ internal sealed partial class SimulatedNode
         if (Node is not null) ScheduleWake();
     }
 
-    private void JudgeRestored()
+    private void CheckRestored()
     {
         ReadConsistencyChecker.OnRestored(Branch, Id, View());
-        new QueryChecker(Branch, $"{Id}, after a snapshot,").JudgeWhole(Root);
+        new QueryChecker(Branch, $"{Id}, after a snapshot,").CheckFullState(Root);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ public sealed partial class ChangedStateTypeTests
 {
     private static readonly Func<IStateMachine> First = Release(new Plain(0), state => new Plain(state.Balance + 100));
 
-    private enum Verdict
+    private enum ExpectedOutcome
     {
         Runs,
         Warns,
@@ -31,7 +31,7 @@ public sealed partial class ChangedStateTypeTests
     [InlineData(99, true)]
     public void An_added_member_that_keeps_its_default_does_not_hide_a_changed_rule(int amount, bool halts)
     {
-        Verdict expected = halts ? Verdict.Halts : Verdict.Runs;
+        ExpectedOutcome expected = halts ? ExpectedOutcome.Halts : ExpectedOutcome.Runs;
         Expect(expected, First, Release(new Limited(0), state => state with { Balance = state.Balance + amount }));
         Expect(expected, First, Release(new Limited(0), state => state with { Balance = state.Balance + amount }, version: 2));
         Expect(expected, First, Release(new Limited(0), state => state with { Balance = state.Balance + amount }, json: BankContext.Default.Options));
@@ -44,7 +44,7 @@ public sealed partial class ChangedStateTypeTests
     [InlineData(99, true)]
     public void An_added_member_in_a_collection_a_recursive_type_or_a_derived_type_does_not_hide_a_changed_rule(int amount, bool halts)
     {
-        Verdict expected = halts ? Verdict.Halts : Verdict.Runs;
+        ExpectedOutcome expected = halts ? ExpectedOutcome.Halts : ExpectedOutcome.Runs;
         Expect(expected, Release(ImmutableList<Plain>.Empty, all => all.Add(new(100))), Release(ImmutableList<Limited>.Empty, all => all.Add(new(amount))));
         Expect(expected, Release(new Chain(0, null), chain => new(100, chain)), Release(new ForkedChain(0, null), chain => new(amount, chain)));
         Expect(expected, Release<Payment>(new Cash(0), _ => new Cash(100)), Release<NewPayment>(new NewCash(0), _ => new NewCash(amount)));
@@ -53,22 +53,22 @@ public sealed partial class ChangedStateTypeTests
     [Fact]
     public void A_member_that_is_stored_gives_a_warning_and_no_halt()
     {
-        Expect(Verdict.Warns, First, Release(new Limited(0), state => new(state.Balance + 100, state.Limit + 1)));
-        Expect(Verdict.Warns, First, Release(new Initialized(0), state => state with { Balance = state.Balance + 100 }));
-        Expect(Verdict.Warns, Release(ImmutableList<Plain>.Empty, all => all.Add(new(100))),
+        Expect(ExpectedOutcome.Warns, First, Release(new Limited(0), state => new(state.Balance + 100, state.Limit + 1)));
+        Expect(ExpectedOutcome.Warns, First, Release(new Initialized(0), state => state with { Balance = state.Balance + 100 }));
+        Expect(ExpectedOutcome.Warns, Release(ImmutableList<Plain>.Empty, all => all.Add(new(100))),
             Release(ImmutableList<Limited>.Empty, all => all.Add(all.Count == 1 ? new(100, Limit: 0) : new(100))));
-        Expect(Verdict.Warns, First, Release(new Escaped(0), state => new(state.Balance + 100, Größe: 1)));
+        Expect(ExpectedOutcome.Warns, First, Release(new Escaped(0), state => new(state.Balance + 100, Größe: 1)));
     }
 
     [Fact]
     public void A_release_that_may_write_the_same_data_differently_gets_a_warning_and_no_halt()
     {
         Func<IStateMachine> zero = Release(new Plain(0), state => state);
-        Expect(Verdict.Warns, zero, Release(new Optional(), state => state));
-        Expect(Verdict.Warns, zero, Release(new Sparse(0), state => state));
-        Expect(Verdict.Warns, zero, Release(new Quoted(0), state => state));
-        Expect(Verdict.Warns, Release(new Summed(0), state => state), Release(new SummedWithBonus(0), state => state));
-        Expect(Verdict.Warns, Release(new Paid(new Cents(0)), state => state),
+        Expect(ExpectedOutcome.Warns, zero, Release(new Optional(), state => state));
+        Expect(ExpectedOutcome.Warns, zero, Release(new Sparse(0), state => state));
+        Expect(ExpectedOutcome.Warns, zero, Release(new Quoted(0), state => state));
+        Expect(ExpectedOutcome.Warns, Release(new Summed(0), state => state), Release(new SummedWithBonus(0), state => state));
+        Expect(ExpectedOutcome.Warns, Release(new Paid(new Cents(0)), state => state),
             Release(new NewPaid(new Cents(0)), state => state, json: CentsConverter.Options));
     }
 
@@ -83,7 +83,7 @@ public sealed partial class ChangedStateTypeTests
         ];
         foreach (JsonSerializerOptions json in formats)
         {
-            Expect(Verdict.Warns, Release(new Tagged(0, tags.Clear()), state => state with { Tags = tags }),
+            Expect(ExpectedOutcome.Warns, Release(new Tagged(0, tags.Clear()), state => state with { Tags = tags }),
                 Release(new NewTagged(0, tags.Clear()), state => state with { Tags = tags }, json: json));
         }
     }
@@ -93,7 +93,7 @@ public sealed partial class ChangedStateTypeTests
     [InlineData(99, true)]
     public void After_a_rollback_or_a_wider_number_equal_hashes_confirm_the_replay_and_others_give_a_warning(int amount, bool warns)
     {
-        Verdict expected = warns ? Verdict.Warns : Verdict.Runs;
+        ExpectedOutcome expected = warns ? ExpectedOutcome.Warns : ExpectedOutcome.Runs;
         Expect(expected, Release(new Limited(0), state => state with { Balance = state.Balance + amount }), First);
         Expect(expected, First, Release(new Wide(0), state => new(state.Balance + amount)));
     }
@@ -104,11 +104,11 @@ public sealed partial class ChangedStateTypeTests
         List<byte[]> log = [];
         Write(log, First);
         Write(log, Release(new Wide(0), state => new(state.Balance + 100)));
-        Assert.Equal(Verdict.Halts, Replay(log, Release(new Plain(0), state => new Plain(state.Balance + 99)), hashesEachCheck: false));
+        Assert.Equal(ExpectedOutcome.Halts, Replay(log, Release(new Plain(0), state => new Plain(state.Balance + 99)), hashesEachCheck: false));
     }
 
     /// <summary>A running node hashes its state before it learns the majority's hash, and a starting node afterwards.</summary>
-    private static void Expect(Verdict expected, Func<IStateMachine> first, Func<IStateMachine> second)
+    private static void Expect(ExpectedOutcome expected, Func<IStateMachine> first, Func<IStateMachine> second)
     {
         List<byte[]> log = [];
         Write(log, first);
@@ -139,7 +139,7 @@ public sealed partial class ChangedStateTypeTests
         }
     }
 
-    private static Verdict Replay(List<byte[]> log, Func<IStateMachine> release, bool hashesEachCheck)
+    private static ExpectedOutcome Replay(List<byte[]> log, Func<IStateMachine> release, bool hashesEachCheck)
     {
         using var node = new TestNode(release());
         foreach (byte[] entry in log)
@@ -151,9 +151,9 @@ public sealed partial class ChangedStateTypeTests
         node.Hash();
         int warnings = node.CountWarnings();
         Assert.InRange(warnings, 0, 1);
-        if (node.Replica.Fault is not { } fault) return warnings == 0 ? Verdict.Runs : Verdict.Warns;
+        if (node.Replica.Fault is not { } fault) return warnings == 0 ? ExpectedOutcome.Runs : ExpectedOutcome.Warns;
         Assert.Contains("is not the one that a majority had", fault.Cause, StringComparison.Ordinal);
-        return Verdict.Halts;
+        return ExpectedOutcome.Halts;
     }
 
     private static Func<IStateMachine> Release<TState>(TState initial, Func<TState, TState> deposit, int version = 1, JsonSerializerOptions? json = null) =>

@@ -37,7 +37,7 @@ public sealed class StatePropertyTests
     public void A_purchase_record_with_line_items_skips_the_read_back_check(bool isNative)
     {
         var order = new ValueCopierProperty.Pair<DateTimeOffset?, ImmutableArray<ValueCopierProperty.Line>>(DateTimeOffset.UnixEpoch, [new("tea", 4.50m)]);
-        Assert.All(Enum.GetValues<JsonStrictness>(), strictness => Assert.True(ValueCopierProperty.Judge(order, options: 0, strictness, isNative)));
+        Assert.All(Enum.GetValues<JsonStrictness>(), strictness => Assert.True(ValueCopierProperty.Check(order, options: 0, strictness, isNative)));
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class TimelineTests
             (long dateMs, long revision) = changes[i];
             TimeResponse span = _replica.TimeOf(revision), found = _replica.RevisionAt(dateMs + 1);
             if (dateMs > last - (900 * Day) || span.EarlierMs != 0) Assert.InRange(dateMs, span.EarlierMs, span.LaterMs);
-            if (found.Verdict == TimeResultKind.Exact) Assert.Equal(revision, found.Revision);
+            if (found.Kind == TimeResultKind.Exact) Assert.Equal(revision, found.Revision);
             else Assert.Equal(TrueRevisionAt(found.LaterMs), _replica.RevisionAt(found.LaterMs).Revision);
         }
 
@@ -115,7 +115,7 @@ public sealed class TimelineTests
         }
 
         Assert.Equal(_replica.Snapshot().SelectMany(piece => piece.Bytes), restored.Snapshot().SelectMany(piece => piece.Bytes));
-        Assert.Equal(TimeResultKind.Exact, restored.RevisionAt(Start + Minute).Verdict);
+        Assert.Equal(TimeResultKind.Exact, restored.RevisionAt(Start + Minute).Kind);
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class LateAuthenticationTests
         Caller other = Caller.From(SecuredCluster.Origin, certificateName: "operator");
 
         NotReadyException error = await Assert.ThrowsAsync<NotReadyException>(
-            () => cluster.Running.First().Parts.Authentication.Access.DemandRootAsync(other, "/accept-loss", isJudgedAgain: false, default));
+            () => cluster.Running.First().Parts.Authentication.Access.DemandRootAsync(other, "/accept-loss", isAuthorizedAgainByLeader: false, default));
 
         Assert.Contains("--reset-root-password", error.Message, StringComparison.Ordinal);
     }
@@ -102,7 +102,7 @@ public sealed class LateAuthenticationTests
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
-            Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
+            Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isAuthorizedAgainByLeader: false, default);
             await engine.Parts.Losses.AcceptAsync(root, new PendingLossAcceptance([1]), default);
         }
 
@@ -152,7 +152,7 @@ public sealed class LateAuthenticationTests
     }
 
     private static async Task<Administrator> AdmitAsync(EmbeddedEngine engine, string? user) =>
-        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
+        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isAuthorizedAgainByLeader: false, default);
 
     private static Task<string> OutcomeAsync(EmbeddedEngine engine, string? user) => SecuredCluster.OutcomeOfAsync(() => AdmitAsync(engine, user));
 }

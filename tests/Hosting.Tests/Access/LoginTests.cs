@@ -99,8 +99,8 @@ public sealed class AuthenticationTests
         await engine.Client.Auth.GrantRoleAsync("service", "narrow");
         Caller service = Caller.From(SecuredCluster.Origin, certificateName: "service");
         await engine.Parts.Store.ClientFor(service).PutAsync("own/k", "v");
-        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Parts.Authentication.Access.DemandRootAsync(service, "backup", isJudgedAgain: false, CancellationToken.None));
-        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isJudgedAgain: false, CancellationToken.None);
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Parts.Authentication.Access.DemandRootAsync(service, "backup", isAuthorizedAgainByLeader: false, CancellationToken.None));
+        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isAuthorizedAgainByLeader: false, CancellationToken.None);
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.Parts.Store.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync("service", password: ""));
     }

@@ -48,7 +48,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
             }
             while (DateTime.UtcNow < end + (outcomes.ContainsKey("ok") ? TimeSpan.Zero : RealCluster.Patience));
         })));
-        await JudgeAsync(cluster, $"400 {way} writers of 1 MiB, {string.Join(", ", outcomes.Select(pair => $"{pair.Value} {pair.Key}"))}");
+        await CheckAsync(cluster, $"400 {way} writers of 1 MiB, {string.Join(", ", outcomes.Select(pair => $"{pair.Value} {pair.Key}"))}");
         Assert.Superset(new HashSet<string> { "ok", ErrorCodes.Overloaded }, outcomes.Keys.ToHashSet());
     }
 
@@ -116,7 +116,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         };
         await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
             await Task.Delay(Flood.IsFullSize ? Duration : Duration / 2);
-        await JudgeAsync(cluster, $"{count} {kind}");
+        await CheckAsync(cluster, $"{count} {kind}");
         Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }
 
@@ -201,7 +201,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         return response.IsSuccessStatusCode ? "ok" : JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
     }
 
-    private async Task JudgeAsync(RealCluster cluster, string what)
+    private async Task CheckAsync(RealCluster cluster, string what)
     {
         await cluster.PutAsync("afterwards", new string('a', MiB));
         long[] peaks = [.. cluster.Addresses.Select((_, place) => cluster[place + 1].PeakMemory!.Value / MB)];

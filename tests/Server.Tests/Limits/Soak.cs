@@ -54,11 +54,11 @@ internal sealed class Soak : IDisposable
 
         await stop.CancelAsync();
         await Task.WhenAll(callers);
-        JudgeGrowth(samples);
+        CheckGrowth(samples);
     }
 
     /// <summary>Log and memory rise and fall with snapshots, so the peaks of the second and last thirds are compared. The first is warmup.</summary>
-    private static void JudgeGrowth(List<long[]> samples)
+    private static void CheckGrowth(List<long[]> samples)
     {
         int third = samples.Count / 3;
         double growth = samples[0].Select((_, at) => (double)samples[^third..].Max(one => one[at]) / samples[third..^third].Max(one => one[at])).Max();

@@ -15,16 +15,16 @@ internal sealed class Tally
     public static readonly (string Group, string Name) DatedTimers = ("service", "dated timers fired"), Calls = ("service", "calls answered");
 
     private readonly ConcurrentDictionary<(string Group, string Name), long> _counts = [];
-    private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _judged = [];
+    private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _checked = [];
 
     /// <summary>The rare events that a long run must have counted, in addition to its responses and faults.</summary>
     public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, DatedTimers, Calls, Compactions];
 
-    public long Judged => _judged.Values.Sum();
+    public long Checked => _checked.Values.Sum();
 
     public long this[string group, string name] => _counts.GetValueOrDefault((group, name));
 
-    public long this[CallKind kind, Face face] => _judged.GetValueOrDefault((kind, face));
+    public long this[CallKind kind, Face face] => _checked.GetValueOrDefault((kind, face));
 
     public long SumOf(string group) => _counts.Where(count => count.Key.Group == group).Sum(count => count.Value);
 
@@ -32,11 +32,11 @@ internal sealed class Tally
 
     public void Add((string Group, string Name) what) => _counts.AddOrUpdate(what, 1, (_, count) => count + 1);
 
-    public void AddJudged(Call call) => _judged.AddOrUpdate((call.Kind, call.Face), 1, (_, count) => count + 1);
+    public void AddChecked(Call call) => _checked.AddOrUpdate((call.Kind, call.Face), 1, (_, count) => count + 1);
 
     public IEnumerable<string> Lines()
     {
-        Face[] faces = [.. _judged.Keys.Select(key => key.Face).Distinct().Order()];
+        Face[] faces = [.. _checked.Keys.Select(key => key.Face).Distinct().Order()];
         yield return $"{"answers judged",-16}{string.Concat(faces.Select(face => $"{face,9}"))}";
         foreach (CallKind kind in Enum.GetValues<CallKind>().Where(kind => kind != CallKind.Compact))
             yield return $"  {kind,-14}{string.Concat(faces.Select(face => $"{this[kind, face],9}"))}";

@@ -33,7 +33,7 @@ internal static class TortureCommand
         Exception? failure = await run.RunAsync(interrupted.Token);
         Console.WriteLine(failure switch
         {
-            null => $"Seed {plan.Seed} has passed: {run.Tally.Judged} answers were judged under {run.Tally.SumOf(Tally.Faults)} faults.",
+            null => $"Seed {plan.Seed} has passed: {run.Tally.Checked} answers were judged under {run.Tally.SumOf(Tally.Faults)} faults.",
             _ when interrupted.IsCancellationRequested => $"Seed {plan.Seed} was interrupted. History and logs are in {run.Folder}",
             _ => $"Seed {plan.Seed} has FAILED: {(failure is WrongResponseException or FindingException ? failure.Message : failure)}\nHistory and logs are in {run.Folder}",
         });

@@ -22,7 +22,7 @@ internal sealed class TortureRun : IDisposable
     private readonly TextWriter _file;
     private readonly TortureCluster _cluster;
     private readonly History _store, _service;
-    private readonly StoreJudge _judge;
+    private readonly StoreHistoryChecker _checker;
     private readonly Workload _workload;
 
     /// <param name="plan">What to do.</param>
@@ -35,7 +35,7 @@ internal sealed class TortureRun : IDisposable
         _file = TextWriter.Synchronized(File.CreateText(Path.Combine(Folder, "history.txt")));
         _cluster = new TortureCluster(Folder, plan);
         (_store, _service) = (new History(() => _clock.Elapsed, _file), new History(() => _clock.Elapsed, _file));
-        _judge = new StoreJudge(_store, Tally);
+        _checker = new StoreHistoryChecker(_store, Tally);
         _workload = new Workload(plan, _cluster, _crew, _store, _service);
     }
 
@@ -96,12 +96,12 @@ internal sealed class TortureRun : IDisposable
         Tell("All faults are healed.");
         Ending ending = new(_cluster, _workload, _store, abort);
         long last = await ending.ConvergeAsync();
-        lock (_judge) _judge.Finish();
-        Ledger.Head ledger = LedgerJudge.Judge(_service.Take().Calls, [.. _workload.Reader.Entries], Tally);
-        long bytes = _judge.State.Rows.Sum(row => Values.LengthOf(row.Value));
-        Tell($"The replicas agree with the model: {_judge.State.Rows.Count()} keys with {bytes / (double)TortureCluster.CacheBytes:0.0} times the cache, "
+        lock (_checker) _checker.Finish();
+        Ledger.Head ledger = LedgerHistoryChecker.Check(_service.Take().Calls, [.. _workload.Reader.Entries], Tally);
+        long bytes = _checker.State.Rows.Sum(row => Values.LengthOf(row.Value));
+        Tell($"The replicas agree with the model: {_checker.State.Rows.Count()} keys with {bytes / (double)TortureCluster.CacheBytes:0.0} times the cache, "
             + $"and {ledger.Count} events.");
-        await ending.RestoreAsync(last, _judge.State, ledger);
+        await ending.RestoreAsync(last, _checker.State, ledger);
         Tell($"The archive restores revision {last} exactly, with the service.");
         if (_plan.IsLong && Missing(bytes).ToArray() is [_, ..] missing) throw new FindingException($"a long run has lacked: {string.Join(", ", missing)}");
     }
@@ -112,10 +112,10 @@ internal sealed class TortureRun : IDisposable
         for (int minutes = 1; ; await Task.Delay(500, _crew.Abort))
         {
             _cluster.ThrowIfAnyEnded();
-            lock (_judge) _judge.CatchUp();
+            lock (_checker) _checker.CatchUp();
             if (_clock.Elapsed.TotalMinutes < minutes) continue;
             minutes++;
-            Tell($"{Tally.Judged} answers judged, {Tally.SumOf(Tally.Faults)} faults, revision {_store.SeenThrough}");
+            Tell($"{Tally.Checked} answers judged, {Tally.SumOf(Tally.Faults)} faults, revision {_store.SeenThrough}");
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class TortureRun : IDisposable
            select $"{kind} by {face}",
         .. Nemesis.ExpectedOf(_plan).Concat(Tally.Rarities).Where(count => Tally[count.Group, count.Name] == 0).Select(count => count.Name),
         .. bytes < 2 * TortureCluster.CacheBytes ? ["more data than cache"] : Array.Empty<string>(),
-        .. Tally[Tally.Unjudged, "answers"] > Tally.Judged / 20 ? ["a verdict on nineteen answers of twenty"] : Array.Empty<string>(),
+        .. Tally[Tally.Unjudged, "answers"] > Tally.Checked / 20 ? ["a verdict on nineteen answers of twenty"] : Array.Empty<string>(),
     ];
 
     /// <summary>Writes a line to the history, with the time of day so that it can be matched to the nodes' logs.</summary>

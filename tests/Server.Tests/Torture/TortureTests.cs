@@ -18,7 +18,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         Assert.InRange(run.Tally.SumOf(Tally.Faults), Nemesis.LanesOf(plan).Count(), long.MaxValue);
 
         // The ending reads each part once, so these come from the load.
-        Assert.InRange(run.Tally.Judged, 3 * Load.Requests.Parts.Count(), long.MaxValue);
+        Assert.InRange(run.Tally.Checked, 3 * Load.Requests.Parts.Count(), long.MaxValue);
     }
 
     /// <summary>The run ends at its first wrong response, which usually comes within seconds.</summary>

@@ -61,7 +61,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         lock (_gate)
         {
             if (message is ITestStarting starting) Begin(starting.Test);
-            if (message is ITestPassed or ITestFailed) message = Judge((ITestResultMessage)message);
+            if (message is ITestPassed or ITestFailed) message = Check((ITestResultMessage)message);
             if (message is ITestFinished) End();
         }
 
@@ -87,7 +87,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         _folder = null;
     }
 
-    private ITestResultMessage Judge(ITestResultMessage result)
+    private ITestResultMessage Check(ITestResultMessage result)
     {
         string[] mishaps = [.. _watched.Select(watched => watched.FindMishap?.Invoke()).OfType<string>()];
         if (result is ITestPassed && mishaps.Length == 0)

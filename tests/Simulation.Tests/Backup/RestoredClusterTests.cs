@@ -72,8 +72,8 @@ public sealed class RestoredClusterTests
         DeterministicRandom random = DeterministicRandom.For(1, 0);
         SnapshotId id = BackupFileChecker.Verify(Backup, ref random);
         BackupFileChecker.CheckCorrupted(Backup, CreateStore, ref random);
-        Red("BAK", "verifies with damage", () => BackupFileChecker.JudgeUnverified(Backup, "with damage", ref random));
-        Red("BAK", "is restored with damage", () => BackupFileChecker.JudgeUnrestored(Backup, "with damage", id, CreateStore()));
+        Red("BAK", "verifies with damage", () => BackupFileChecker.CheckUnverified(Backup, "with damage", ref random));
+        Red("BAK", "is restored with damage", () => BackupFileChecker.CheckUnrestored(Backup, "with damage", id, CreateStore()));
     }
 
     [Fact]
@@ -82,20 +82,20 @@ public sealed class RestoredClusterTests
         using var disk = new SimulatedDisk();
         using IDiskFile file = disk.Create("restored.snap");
         file.Write(0, Backup.Bytes);
-        BackupFileChecker.JudgeInterrupted(Backup, disk);
+        BackupFileChecker.CheckInterrupted(Backup, disk);
         file.Write(0, new byte[8]);
-        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileChecker.JudgeInterrupted(Backup, disk));
+        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileChecker.CheckInterrupted(Backup, disk));
     }
 
     [Fact]
     public void A_violation_that_another_checker_finds_in_a_restored_cluster_is_attributed_to_the_backup()
     {
-        RestoreChecker judge = _stage.World.Restores;
+        RestoreChecker checker = _stage.World.Restores;
         Entry last = Backup.Entries[^1];
         var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);
         Backup wrong = Backup with { Entries = [.. Backup.Entries.SkipLast(1), other] };
-        judge.Judge(Backup, meetsOld: false);
-        Red("BAK", "in a cluster that is restored from the backup of n1", () => judge.Judge(wrong, meetsOld: false));
+        checker.Check(Backup, meetsOld: false);
+        Red("BAK", "in a cluster that is restored from the backup of n1", () => checker.Check(wrong, meetsOld: false));
     }
 
     private OnceOnlyStore CreateStore() => new(N1, _stage.Plan.TreeFill);

@@ -36,8 +36,8 @@ public sealed class AgainstBruteForceTests
             History history = Build(choices, model, infoPercent, infoPercent < 20 ? 20 : 40);
             bool expected = BruteForce.IsLinearizable(history.Operations);
             _ = expected ? linearizable++ : not++;
-            Verdict verdict = LinearizabilityChecker.Check(history, model).Verdict;
-            return verdict == (expected ? Verdict.Linearizable : Verdict.NotLinearizable);
+            Verdict result = LinearizabilityChecker.Check(history, model).Verdict;
+            return result == (expected ? Verdict.Linearizable : Verdict.NotLinearizable);
         }).Check(Runs(3000));
 
         // Both verdicts must be common, or the agreement would prove little.
@@ -59,8 +59,8 @@ public sealed class AgainstBruteForceTests
             History history = Build(choices, LinearizabilityModel.KeyValue, infoPercent, infoPercent < 40 ? 25 : 45, AppendsMostly);
             bool expected = BruteForce.IsLinearizable(history.Operations);
             _ = expected ? linearizable++ : not++;
-            Verdict verdict = LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue).Verdict;
-            return verdict == (expected ? Verdict.Linearizable : Verdict.NotLinearizable);
+            Verdict result = LinearizabilityChecker.Check(history, LinearizabilityModel.KeyValue).Verdict;
+            return result == (expected ? Verdict.Linearizable : Verdict.NotLinearizable);
         }).Check(Runs(4000));
         Assert.InRange(linearizable, 400, 3600);
         Assert.InRange(not, 400, 3600);

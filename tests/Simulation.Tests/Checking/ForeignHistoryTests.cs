@@ -37,8 +37,8 @@ public sealed class ForeignHistoryTests
     [InlineData(Register, "3", "not linearizable")]
     [InlineData(Pairs, "4", "ok: 3 operations on 2 keys")]
     [InlineData(Pairs, "3", "not linearizable: key \"7\"")]
-    public void A_Jepsen_history_gets_the_correct_verdict(string history, string seen, string verdict) =>
-        Assert.StartsWith(verdict, Check(Encoding.UTF8.GetBytes(history.Replace("SEEN", seen, StringComparison.Ordinal))), StringComparison.Ordinal);
+    public void A_Jepsen_history_gets_the_correct_verdict(string history, string seen, string result) =>
+        Assert.StartsWith(result, Check(Encoding.UTF8.GetBytes(history.Replace("SEEN", seen, StringComparison.Ordinal))), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("utf-8", false, "not linearizable")]

@@ -17,7 +17,7 @@ public sealed class LongHistoriesTests
         History history = simulated.Run();
         Assert.Equal(10_000, history.Operations.Count);
         Assert.True(history.Operations.Count(o => o.Outcome == OperationResult.Info) > 100);
-        Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.Register).Verdict);
+        Assert.Equal(Verdict.Linearizable, Check(history, LinearizabilityModel.Register).Verdict);
     }
 
     [Theory]
@@ -27,7 +27,7 @@ public sealed class LongHistoriesTests
     public void One_stale_read_among_ten_thousand_operations_is_detected_and_reported(int seed, int processes)
     {
         History history = SimulatedRegister.WithStaleRead(new SimulatedRegister(seed) { ProcessCount = processes }.Run());
-        LinearizabilityResult result = Judge(history, LinearizabilityModel.Register);
+        LinearizabilityResult result = Check(history, LinearizabilityModel.Register);
         Assert.Equal(Verdict.NotLinearizable, result.Verdict);
         HistoryValue stale = history.Events.First(e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Write }).Value;
         Assert.Equal((HistoryFunction.Read, stale), (result.Violation!.Unplaceable.Function, result.Violation.Unplaceable.Value));
@@ -47,7 +47,7 @@ public sealed class LongHistoriesTests
         var near = events.AsSpan(read - 100, 200).ToArray().Select(e => e.Value).ToHashSet();
         HistoryValue far = Enumerable.Range(0, 50).Select(v => HistoryValue.From(v)).First(v => !near.Contains(v));
         events[read] = events[read] with { Value = far };
-        LinearizabilityResult result = Judge(History.From(events), LinearizabilityModel.Register);
+        LinearizabilityResult result = Check(History.From(events), LinearizabilityModel.Register);
         Assert.Equal(Verdict.NotLinearizable, result.Verdict);
         Assert.Equal(events[read].TimeNanoseconds, result.Violation!.Unplaceable.CompletedAtNanoseconds);
     }
@@ -58,23 +58,23 @@ public sealed class LongHistoriesTests
     public void Ten_thousand_operations_with_cas_get_the_correct_verdict(int seed, int valueCount)
     {
         History history = new SimulatedRegister(seed) { WithCas = true, ValueCount = valueCount }.Run();
-        Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.Cas).Verdict);
+        Assert.Equal(Verdict.Linearizable, Check(history, LinearizabilityModel.Cas).Verdict);
         if (valueCount == 0)
-            Assert.Equal(Verdict.NotLinearizable, Judge(SimulatedRegister.WithStaleRead(history), LinearizabilityModel.Cas).Verdict);
+            Assert.Equal(Verdict.NotLinearizable, Check(SimulatedRegister.WithStaleRead(history), LinearizabilityModel.Cas).Verdict);
     }
 
     [Fact]
     public void A_long_history_of_appends_to_one_string_gets_the_correct_verdict()
     {
         History history = new SimulatedRegister(1) { WithAppends = true, OperationCount = 2_000 }.Run();
-        Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.KeyValue).Verdict);
+        Assert.Equal(Verdict.Linearizable, Check(history, LinearizabilityModel.KeyValue).Verdict);
 
         HistoryEvent[] events = [.. history.Events];
         int read = Array.FindIndex(events, events.Length / 2, e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read });
         string text = events[read].Value.Text;
         string first = text[..(text.IndexOf(',', StringComparison.Ordinal) + 1)];
         events[read] = events[read] with { Value = HistoryValue.From(text + first) };
-        LinearizabilityResult result = Judge(History.From(events), LinearizabilityModel.KeyValue);
+        LinearizabilityResult result = Check(History.From(events), LinearizabilityModel.KeyValue);
         Assert.Equal(Verdict.NotLinearizable, result.Verdict);
         Assert.Equal(events[read].TimeNanoseconds, result.Violation!.Unplaceable.CompletedAtNanoseconds);
     }
@@ -93,7 +93,7 @@ public sealed class LongHistoriesTests
             ResetsPerThousand = resetsPerThousand,
         };
         History history = simulated.Run();
-        Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.KeyValue).Verdict);
+        Assert.Equal(Verdict.Linearizable, Check(history, LinearizabilityModel.KeyValue).Verdict);
 
         // Swap two fragments of one string.
         HistoryEvent[] events = [.. history.Events];
@@ -102,7 +102,7 @@ public sealed class LongHistoriesTests
         string[] texts = events[read].Value.Text.Split(',');
         (texts[0], texts[1]) = (texts[1], texts[0]);
         events[read] = events[read] with { Value = HistoryValue.From(string.Join(',', texts)) };
-        Assert.Equal(Verdict.NotLinearizable, Judge(History.From(events), LinearizabilityModel.KeyValue).Verdict);
+        Assert.Equal(Verdict.NotLinearizable, Check(History.From(events), LinearizabilityModel.KeyValue).Verdict);
     }
 
     /// <summary>Otherwise the search could try every subset of these writes before each acknowledged write (seed 10400).</summary>
@@ -119,7 +119,7 @@ public sealed class LongHistoriesTests
             Do(HistoryFunction.Read, $"late {i};{i};");
         }
 
-        Assert.Equal(Verdict.Linearizable, Judge(History.From(events), LinearizabilityModel.KeyValue).Verdict);
+        Assert.Equal(Verdict.Linearizable, Check(History.From(events), LinearizabilityModel.KeyValue).Verdict);
         Do(HistoryFunction.Read, "prompt 1;");
         var few = new LinearizabilityOptions { ConfigurationsMax = 1_000 };
         Assert.Equal(Verdict.NotLinearizable, LinearizabilityChecker.Check(History.From(events), LinearizabilityModel.KeyValue, few).Verdict);
@@ -141,7 +141,7 @@ public sealed class LongHistoriesTests
         {
             History history = new SimulatedRegister(4) { OperationCount = 5_000, InfoPerThousand = 600, ValueCount = values }.Run();
             Assert.True(history.Operations.Count(o => o.Outcome == OperationResult.Info) > 1_200);
-            Assert.Equal(Verdict.Linearizable, Judge(history, LinearizabilityModel.Register).Verdict);
+            Assert.Equal(Verdict.Linearizable, Check(history, LinearizabilityModel.Register).Verdict);
         }
     }
 
@@ -172,5 +172,5 @@ public sealed class LongHistoriesTests
         Assert.Equal(history.Events, read.Events);
     }
 
-    private static LinearizabilityResult Judge(History history, LinearizabilityModel model) => LinearizabilityChecker.Check(history, model);
+    private static LinearizabilityResult Check(History history, LinearizabilityModel model) => LinearizabilityChecker.Check(history, model);
 }

@@ -44,7 +44,7 @@ internal static class Script
         return recorder.ToHistory();
     }
 
-    public static Verdict Judge(string text, LinearizabilityModel model = LinearizabilityModel.KeyValue) =>
+    public static Verdict Check(string text, LinearizabilityModel model = LinearizabilityModel.KeyValue) =>
         LinearizabilityChecker.Check(Parse(text), model).Verdict;
 
     private static HistoryValue ParseValue(string word) =>

@@ -25,8 +25,8 @@ public sealed class AccessCheckerTests
     [Fact]
     public void Admission_allows_only_the_users_that_the_model_allows()
     {
-        AdmissionChecker.Judge(_stage.Node(1).Access.State, _stage.World.States.Access);
-        Red("AUTH", "is Allowed; the model says", () => AdmissionChecker.Judge(AccessState.Blank, _stage.World.States.Access));
+        AdmissionChecker.Check(_stage.Node(1).Access.State, _stage.World.States.Access);
+        Red("AUTH", "is Allowed; the model says", () => AdmissionChecker.Check(AccessState.Blank, _stage.World.States.Access));
     }
 
     [Fact]
@@ -34,12 +34,12 @@ public sealed class AccessCheckerTests
     {
         var allowed = new CommittedState(new(ModelOutcome.Applied, []), new ModelState(), Sessions: 0) { Caller = "user" };
         var context = new ApplyContext(7) { Caller = "user" };
-        CallerChecker.Judge(context, allowed);
-        Red("AUTH", "is from root; the model says user", () => CallerChecker.Judge(context with { Caller = "root" }, allowed));
+        CallerChecker.Check(context, allowed);
+        Red("AUTH", "is from root; the model says user", () => CallerChecker.Check(context with { Caller = "root" }, allowed));
 
         var denial = new ArrayBufferWriter<byte>();
         AccessCheckResult.Denied.ToReply(context.Index).Write(denial);
-        Red("AUTH", "the model says Denied", () => CallerChecker.Judge(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
+        Red("AUTH", "the model says Denied", () => CallerChecker.Check(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
     }
 
     [Fact]

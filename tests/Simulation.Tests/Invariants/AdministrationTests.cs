@@ -111,9 +111,9 @@ public sealed class AdministrationTests
         var checker = new ChangeChecker(raft, stage.Options);
         MembershipChange[] changes = [new(N3, MembershipTarget.Learner)];
         TimeSpan now = stage[1].Now;
-        Red("MEM", "with WouldStop", () => checker.Judge(changes, () => MembershipStatus.WouldStop, now));
-        Red("MEM", "with Proposed", () => checker.Judge(changes, () => MembershipStatus.Proposed, now));
-        checker.Judge(changes, () => raft.ChangeMembership(changes, now), now);
+        Red("MEM", "with WouldStop", () => checker.Check(changes, () => MembershipStatus.WouldStop, now));
+        Red("MEM", "with Proposed", () => checker.Check(changes, () => MembershipStatus.Proposed, now));
+        checker.Check(changes, () => raft.ChangeMembership(changes, now), now);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class AdministrationTests
         var limits = new StopLimits(Ms(10), Ms(10), Ms(10));
         var checker = new StopChecker(stage.Node(1), limits, stage[1]);
         TimeSpan now = stage[1].Now;
-        Assert.False(checker.Judge(new StopSequence(stage.Node(1), limits, stage[1]).Step, now));
-        Red("STOP", "does not wait", () => checker.Judge(_ => true, now));
+        Assert.False(checker.Check(new StopSequence(stage.Node(1), limits, stage[1]).Step, now));
+        Red("STOP", "does not wait", () => checker.Check(_ => true, now));
     }
 }

@@ -18,15 +18,15 @@ public sealed class ArchiveCheckerTests
 
     private ArchiveChecker Checker => _stage.World.Archive!.Checker;
 
-    private ArchiveRestoreChecker Judge => new(_stage.World, _stage.Plan, _stage.World.Archive!);
+    private ArchiveRestoreChecker ArchiveRestores => new(_stage.World, _stage.Plan, _stage.World.Archive!);
 
     private ArchiveFile LastRun => Files.Files.Last(file => file.Kind == ArchiveFileKind.Run);
 
     [Fact]
     public void An_intact_archive_passes_with_every_point_restored()
     {
-        Assert.Equal("", Judge.FindLag(Ms(100)));
-        Judge.JudgeAll();
+        Assert.Equal("", ArchiveRestores.FindLag(Ms(100)));
+        ArchiveRestores.CheckAll();
         Assert.InRange(_stage.World.Contents[Quantity.RestoredPoints], 3, _stage.World.States.LastIndex);
     }
 
@@ -71,7 +71,7 @@ public sealed class ArchiveCheckerTests
         _stage.Node(leader).Archive!.Writer.Progress.Tip = null;
         _stage[leader].Propose(1);
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
-        Red("LIVE", "the archive ends at revision", Judge.FindLag(Ms(100)));
+        Red("LIVE", "the archive ends at revision", ArchiveRestores.FindLag(Ms(100)));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ArchiveCheckerTests
         entries.Add(new Entry(last.Position, EntryKind.Noop, default, last.Stamp));
         Files.Copy!.Delete([file.Name]);
         ArchiveWork.Do(Files, new ArchiveJob.Run(file.History, run.Previous, entries, digest: 0));
-        Red("ARC", "where the model has x = '2'", Judge.JudgeAll);
+        Red("ARC", "where the model has x = '2'", ArchiveRestores.CheckAll);
     }
 
     [Fact]

@@ -69,8 +69,8 @@ public sealed class BranchTests
     public void A_read_from_the_old_branch_is_stale_once_the_new_branch_has_responded()
     {
         var reads = new ReadConsistencyChecker(nodeCount: 1);
-        reads.JudgeFreshness("a read", acknowledged: Lost, New);
-        Assert.Throws<ViolationException>(() => reads.JudgeFreshness("a read", reads.Acknowledged, Lost));
+        reads.CheckFreshness("a read", acknowledged: Lost, New);
+        Assert.Throws<ViolationException>(() => reads.CheckFreshness("a read", reads.Acknowledged, Lost));
     }
 
     [Fact]

@@ -63,8 +63,8 @@ public sealed class CommandOutcomeCheckerTests
     public void A_reply_that_differs_from_the_model_is_detected()
     {
         Commit(One);
-        CommandOutcomeChecker.JudgeReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
-        Assert.Throws<ViolationException>(() => CommandOutcomeChecker.JudgeReply(_states, "client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
+        CommandOutcomeChecker.CheckReply(_states, "client 0", [1, 1, .. BitConverter.GetBytes(1L)], 1);
+        Assert.Throws<ViolationException>(() => CommandOutcomeChecker.CheckReply(_states, "client 0", [1, 0, .. BitConverter.GetBytes(1L)], 1));
     }
 
     [Fact]
@@ -76,11 +76,11 @@ public sealed class CommandOutcomeCheckerTests
         store.Apply(new(2), Other, new ArrayBufferWriter<byte>());
         store.Publish(2);
         var node = new NodeId(1);
-        ReadConsistencyChecker.JudgeCounts(_states, node, sessions: 0, store.View());
-        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeCounts(_states, node, sessions: 1, store.View()));
-        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeValue(_states, node, "k", store.View()));
+        ReadConsistencyChecker.CheckCounts(_states, node, sessions: 0, store.View());
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.CheckCounts(_states, node, sessions: 1, store.View()));
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.CheckValue(_states, node, "k", store.View()));
         Assert.Throws<ViolationException>(() => ReadConsistencyChecker.OnRestored(_states, node, store.View()));
-        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.JudgeScan(_states, "client 0", "k", 2, []));
+        Assert.Throws<ViolationException>(() => ReadConsistencyChecker.CheckScan(_states, "client 0", "k", 2, []));
     }
 
     [Fact]

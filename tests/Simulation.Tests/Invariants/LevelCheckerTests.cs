@@ -33,8 +33,8 @@ public sealed class LevelCheckerTests
     public void A_node_of_an_old_release_holds_no_entry_of_a_newer_level()
     {
         Stage stage = Upgraded();
-        stage.World.Levels.JudgeEnd(N2, new LogPosition(1, 1), First);
-        Red("LVL", "its log goes up to", () => stage.World.Levels.JudgeEnd(N2, stage.Raft(2).Log.Last, First));
+        stage.World.Levels.CheckEnd(N2, new LogPosition(1, 1), First);
+        Red("LVL", "its log goes up to", () => stage.World.Levels.CheckEnd(N2, stage.Raft(2).Log.Last, First));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class LevelCheckerTests
         Red("LVL", "writes a snapshot of level 0.1", () => stage.World.Levels.OnSaving(N1, capture));
         byte[] header = new byte[SnapshotFormat.HeaderBytes];
         SnapshotFormat.WriteHeader(header, last.Position, First);
-        Red("LVL", "a backup declares", () => LevelChecker.JudgeBackup(header, last));
+        Red("LVL", "a backup declares", () => LevelChecker.CheckBackup(header, last));
     }
 
     [Fact]

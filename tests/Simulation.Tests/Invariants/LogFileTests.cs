@@ -80,12 +80,12 @@ public sealed class LogFileTests : IDisposable
     public void The_startup_report_must_match_the_disk()
     {
         Write();
-        var judge = new StartupReportChecker(N1, Truth, PastCorruption.None, PastCorruption.None);
+        var checker = new StartupReportChecker(N1, Truth, PastCorruption.None, PastCorruption.None);
         NodeRecovery found = Start();
-        judge.OnStarted(found, Truth);
-        Red("ROT", "1 repairs", () => judge.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
-        Red("ROT", "8 torn bytes", () => judge.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
-        Red("ROT", "entries committed", () => judge.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
+        checker.OnStarted(found, Truth);
+        Red("ROT", "1 repairs", () => checker.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
+        Red("ROT", "8 torn bytes", () => checker.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
+        Red("ROT", "entries committed", () => checker.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
     }
 
     private static NodeRecovery Start(SimulatedDisk disk)

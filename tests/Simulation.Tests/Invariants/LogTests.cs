@@ -65,7 +65,7 @@ public sealed class LogTests
         var stage = new Stage();
         NodeRecovery found = Found(stage, 1);
         found = found with { Storage = found.Storage with { Recovery = claimed } };
-        void Claim(bool isSo) => stage.World.Recoveries.JudgeClaim(1, N2, found, hasLostPower: isSo, isCorrupted: isSo, corruptionKind: default);
+        void Claim(bool isSo) => stage.World.Recoveries.CheckClaim(1, N2, found, hasLostPower: isSo, isCorrupted: isSo, corruptionKind: default);
         Claim(isSo: true);
         Red("REC", reason, () => Claim(isSo: false));
     }

@@ -104,10 +104,10 @@ public sealed class PromiseTests
         var checker = new CorruptedSnapshotChecker();
         var chunk = new SnapshotChunk(1, new SnapshotId(new LogPosition(1, 1), 2, 0), 0);
         checker.OnCorrupting(N1, File, [1, 2]);
-        for (int i = 0; i < 9; i++) checker.JudgeChunk(N1, chunk, [1, 2]);
-        Red("SCRUB", "differ from what was written", () => checker.JudgeChunk(N1, chunk, [1, 3]));
-        CorruptedSnapshotChecker.JudgeFind(N1, [File], [File]);
-        Red("SCRUB", "has no other", () => CorruptedSnapshotChecker.JudgeFind(N1, [File], []));
+        for (int i = 0; i < 9; i++) checker.CheckChunk(N1, chunk, [1, 2]);
+        Red("SCRUB", "differ from what was written", () => checker.CheckChunk(N1, chunk, [1, 3]));
+        CorruptedSnapshotChecker.CheckAfterScrub(N1, [File], [File]);
+        Red("SCRUB", "has no other", () => CorruptedSnapshotChecker.CheckAfterScrub(N1, [File], []));
     }
 
     [Fact]

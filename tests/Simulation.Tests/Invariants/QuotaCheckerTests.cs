@@ -36,8 +36,8 @@ public sealed class QuotaCheckerTests
     [Fact]
     public void The_quotas_usage_and_owners_of_a_store_must_match_the_model()
     {
-        Red("QUOTA", "1 keys of Prefix", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, Full));
-        Red("QUOTA", "'user' owns 1", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
-        Red("QUOTA", "the model says (3, 1)", () => QuotaChecker.JudgeUse(QuotaTable.Empty.With(OneKey), Full));
+        Red("QUOTA", "1 keys of Prefix", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, Full));
+        Red("QUOTA", "'user' owns 1", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
+        Red("QUOTA", "the model says (3, 1)", () => QuotaChecker.CheckUsage(QuotaTable.Empty.With(OneKey), Full));
     }
 }

@@ -68,9 +68,9 @@ public sealed class RequestConductTests
     [Fact]
     public void The_gate_admits_no_more_than_the_loop_serves()
     {
-        GateChecker.Judge(_stage.Node(1), _stage[1].Now);
+        GateChecker.Check(_stage.Node(1), _stage[1].Now);
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        Red("READ", "admits a Lease read", () => GateChecker.Judge(_stage.Node(1), _stage[1].Now));
+        Red("READ", "admits a Lease read", () => GateChecker.Check(_stage.Node(1), _stage[1].Now));
     }
 
     [Fact]
@@ -85,14 +85,14 @@ public sealed class RequestConductTests
     [Fact]
     public void A_written_snapshot_piece_must_be_well_formed()
     {
-        void Judge(long version)
+        void Check(long version)
         {
             var random = new DeterministicRandom(1);
             byte[] record = [1, 0, 0, 0, 0, 0, 0, 0, .. BitConverter.GetBytes(2L), .. BitConverter.GetBytes(3L), .. BitConverter.GetBytes(version), (byte)'k'];
-            new SnapshotEncodingChecker(_stage.Plan, new LogPosition(1, 5)).Judge(SnapshotSection.State, record, ref random);
+            new SnapshotEncodingChecker(_stage.Plan, new LogPosition(1, 5)).Check(SnapshotSection.State, record, ref random);
         }
 
-        Judge(version: 2);
-        Red("SNAP", "is malformed or rejected", () => Judge(version: 0));
+        Check(version: 2);
+        Red("SNAP", "is malformed or rejected", () => Check(version: 0));
     }
 }

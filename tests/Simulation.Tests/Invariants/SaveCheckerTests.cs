@@ -44,9 +44,9 @@ public sealed class SaveCheckerTests
         var node = new Stage(SavedTwice, "pages 128")[1];
         string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
         node.Disk.Delete(checkpoints[0]);
-        node.Faults.Cuts!.Judge();
+        node.Faults.Cuts!.Check();
         node.Disk.Delete(checkpoints[1]);
-        Red("CUT", "its log depends on", node.Faults.Cuts.Judge);
+        Red("CUT", "its log depends on", node.Faults.Cuts.Check);
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class SaveCheckerTests
         node.Disk.Delete(checkpoints[0]);
         FailDirectorySync(node.Disk);
         node.Disk.Delete(checkpoints[1]);
-        Red("CUT", "no snapshot beyond entry 0", node.Faults.Cuts!.Judge);
+        Red("CUT", "no snapshot beyond entry 0", node.Faults.Cuts!.Check);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class SaveCheckerTests
         node.Disk.Delete(node.Disk.Shown().Last(CheckpointFile.IsSnapshot));
         FailDirectorySync(node.Disk);
         node.Disk.Delete(Page);
-        Red("CUT", "without its", node.Faults.Cuts!.Judge);
+        Red("CUT", "without its", node.Faults.Cuts!.Check);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class SaveCheckerTests
         using (IDiskFile file = node.Disk.Open(checkpoints[1])) file.Write(40, [sound]);
         node.Disk.Delete(checkpoints[0]);
 
-        Assert.Null(Record.Exception(node.Faults.Cuts!.Judge));
+        Assert.Null(Record.Exception(node.Faults.Cuts!.Check));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class StartupCheckerTests : IDisposable
 
     private DiskTruth Truth => new(_disk, Options.MendBytesMax);
 
-    private StartupChecker Judge => new(Node, Truth, PastCorruption.None);
+    private StartupChecker Checker => new(Node, Truth, PastCorruption.None);
 
     private DiskRegion Third => Truth.Log.Single(place => place.HoldsEntry && place.Position.Index == 3);
 
@@ -50,27 +50,27 @@ public sealed class StartupCheckerTests : IDisposable
     {
         Flip(Third, bits);
         Assert.Equal(Owed, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
-        Assert.Equal((bits, isLoss), (Third.WrongBits, Judge.MayClaimCorruption(Owed)));
+        Assert.Equal((bits, isLoss), (Third.WrongBits, Checker.MayClaimCorruption(Owed)));
     }
 
     [Fact]
     public void Corruption_justifies_losing_only_its_own_record_and_must_be_repaired_or_marked()
     {
         Flip(Third, 2);
-        (StartupChecker judge, DiskTruth before, NodeRecovery found) = (Judge, Truth, Start());
-        judge.OnStarted(found, Owed, Truth);
-        Noticed("entry 1:1", () => judge.OnStarted(found with { Log = new RaftLog() }, Owed, Truth));
-        Noticed("entry 1:4", () => judge.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, Owed, Truth));
-        Noticed("neither repaired nor marked", () => judge.OnStarted(found, Owed, before));
+        (StartupChecker checker, DiskTruth before, NodeRecovery found) = (Checker, Truth, Start());
+        checker.OnStarted(found, Owed, Truth);
+        Noticed("entry 1:1", () => checker.OnStarted(found with { Log = new RaftLog() }, Owed, Truth));
+        Noticed("entry 1:4", () => checker.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, Owed, Truth));
+        Noticed("neither repaired nor marked", () => checker.OnStarted(found, Owed, before));
     }
 
     [Fact]
     public void Startup_may_fail_only_if_both_the_log_and_the_vote_copy_are_corrupted()
     {
         Flip(Third, 2);
-        Noticed("does not start", () => Judge.OnRejected(""));
+        Noticed("does not start", () => Checker.OnRejected(""));
         Flip(Truth.Copies[0], 2);
-        Judge.OnRejected("");
+        Checker.OnRejected("");
     }
 
     [Fact]
@@ -79,10 +79,10 @@ public sealed class StartupCheckerTests : IDisposable
         using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
         _disk.FlipBit("identity", 0, 0);
         _disk.FlipBit("identity", 511, 0);
-        Noticed("does not start", () => Judge.OnRejected(""));
+        Noticed("does not start", () => Checker.OnRejected(""));
         _disk.FlipBit("identity", 512, 0);
-        Judge.OnRejected("");
-        Noticed("whose owner it cannot know", () => Judge.OnStarted(Start(), Owed, Truth));
+        Checker.OnRejected("");
+        Noticed("whose owner it cannot know", () => Checker.OnStarted(Start(), Owed, Truth));
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public sealed class StartupCheckerTests : IDisposable
         found = found with { Storage = found.Storage with { Recovery = claim } };
         RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
         bool isCorruption = claim == RecoveryReason.Damaged;
-        checker.JudgeClaim(0, Node, found, hasLostPower: !isCorruption, isCorrupted: isCorruption, PastCorruption.None);
-        Noticed("REC", () => checker.JudgeClaim(0, Node, found, hasLostPower: isCorruption, isCorrupted: !isCorruption, PastCorruption.None));
+        checker.CheckClaim(0, Node, found, hasLostPower: !isCorruption, isCorrupted: isCorruption, PastCorruption.None);
+        Noticed("REC", () => checker.CheckClaim(0, Node, found, hasLostPower: isCorruption, isCorrupted: !isCorruption, PastCorruption.None));
     }
 
     [Theory]

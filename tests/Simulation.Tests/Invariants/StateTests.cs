@@ -17,7 +17,7 @@ public sealed class StateTests
     {
         var sound = new Stage();
         DivergenceChecker checker = sound.World.Divergence;
-        checker.JudgeEnd(sound.World);
+        checker.CheckEnd(sound.World);
         Red("DIG", "nothing has gone wrong", () => checker.OnDigestMismatch(sound[2]));
         Red("DIG", "its state is correct", () => checker.OnStopped(sound[2], "it differs"));
 
@@ -25,7 +25,7 @@ public sealed class StateTests
         checker = wrong.World.Divergence;
         checker.OnDigestMismatch(wrong[2]);
         checker.OnStopped(wrong[2], "it differs");
-        Red("DIG", "n2 continues with a diverged state", () => checker.JudgeEnd(wrong.World));
+        Red("DIG", "n2 continues with a diverged state", () => checker.CheckEnd(wrong.World));
     }
 
     [Fact]
@@ -39,8 +39,8 @@ public sealed class StateTests
         Show(1, promised: 2);
         Red("READ", "after the one at 2", () => Show(3, promised: 1));
         Red("READ", "are committed", () => checker.OnShown(new Stage().World.States, stage.Node(1), position: 0, promised: 0, stage[1].View()));
-        checker.JudgeFreshness("a read", checker.Acknowledged, new LogPosition(1, 2));
-        Red("FRESH", "before it began", () => checker.JudgeFreshness("a read", checker.Acknowledged, new LogPosition(1, 1)));
+        checker.CheckFreshness("a read", checker.Acknowledged, new LogPosition(1, 2));
+        Red("FRESH", "before it began", () => checker.CheckFreshness("a read", checker.Acknowledged, new LogPosition(1, 1)));
     }
 
     [Fact]

@@ -32,10 +32,10 @@ public sealed class StoreCheckerTests
         var checker = new QueryChecker(States, "a reader");
         StoreResponse past = QueryReader.Execute(Root, At(First));
         StoreResponse overtaken = past with { Status = StoreStatus.Compacted, CompactRevision = Second };
-        checker.Judge(At(First), past);
-        Red("PAST", "the model has", () => checker.Judge(At(Second), past));
-        Red("PAST", "Compacted", () => checker.Judge(At(First), overtaken));
-        new QueryChecker(States, "a reader") { CompactedTo = Second }.Judge(At(First), overtaken);
+        checker.Check(At(First), past);
+        Red("PAST", "the model has", () => checker.Check(At(Second), past));
+        Red("PAST", "Compacted", () => checker.Check(At(First), overtaken));
+        new QueryChecker(States, "a reader") { CompactedTo = Second }.Check(At(First), overtaken);
     }
 
     [Fact]
@@ -45,13 +45,13 @@ public sealed class StoreCheckerTests
         List<WatchBatch> batches = [];
         Assert.Equal(StoreStatus.Ok, new WatchCursor(request).Read(Root, batches));
         var checker = new WatchChecker("a watcher", request);
-        Red("WATCH", "the model has", () => checker.Judge(States, Second, batches[1]));
-        Red("WATCH", "gets []", () => checker.Judge(States, Second, new WatchBatch(First, [])));
-        checker.Judge(States, Second, batches[0]);
-        Red("WATCH", $"gets revision {First}", () => checker.Judge(States, Second, batches[0]));
-        Red("WATCH", "the model has", () => checker.Judge(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
-        checker.Judge(States, Second, batches[1]);
-        Red("WATCH", "from a node at index", () => checker.Judge(States, Second, new WatchBatch(Second + 1, [])));
+        Red("WATCH", "the model has", () => checker.Check(States, Second, batches[1]));
+        Red("WATCH", "gets []", () => checker.Check(States, Second, new WatchBatch(First, [])));
+        checker.Check(States, Second, batches[0]);
+        Red("WATCH", $"gets revision {First}", () => checker.Check(States, Second, batches[0]));
+        Red("WATCH", "the model has", () => checker.Check(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
+        checker.Check(States, Second, batches[1]);
+        Red("WATCH", "from a node at index", () => checker.Check(States, Second, new WatchBatch(Second + 1, [])));
     }
 
     [Fact]

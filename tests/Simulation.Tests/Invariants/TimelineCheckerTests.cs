@@ -24,7 +24,7 @@ public sealed class TimelineCheckerTests
             differing.OnCommitted(entry, revision: 1);
         }
 
-        agreeing.Judge(times.Current);
-        Assert.StartsWith("TIME", Assert.Throws<ViolationException>(() => differing.Judge(times.Current)).Message, StringComparison.Ordinal);
+        agreeing.Check(times.Current);
+        Assert.StartsWith("TIME", Assert.Throws<ViolationException>(() => differing.Check(times.Current)).Message, StringComparison.Ordinal);
     }
 }

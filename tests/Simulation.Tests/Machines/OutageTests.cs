@@ -36,9 +36,9 @@ public sealed class OutageTests
     public void Events_beyond_the_bounds_and_a_parcel_out_of_order_are_detected()
     {
         var checker = new BacklogChecker();
-        checker.Judge(6 * RelayService.EventBytesMax, [new(Sent: 1, Taken: 1, Stray: 0)]);
-        Red("OWN", "bytes of events", () => checker.Judge(7 * RelayService.EventBytesMax, []));
-        Red("XO", "applies parcel 1", () => checker.Judge(0, [new(Sent: 1, Taken: 1, Stray: 1)]));
+        checker.Check(6 * RelayService.EventBytesMax, [new(Sent: 1, Taken: 1, Stray: 0)]);
+        Red("OWN", "bytes of events", () => checker.Check(7 * RelayService.EventBytesMax, []));
+        Red("XO", "applies parcel 1", () => checker.Check(0, [new(Sent: 1, Taken: 1, Stray: 1)]));
     }
 
     [Fact]

@@ -45,10 +45,10 @@ public sealed class OwnMachineTests
     public void A_command_is_applied_with_the_time_of_its_entry()
     {
         _books.OnApplying(StepOf(_context));
-        _books.JudgeContexts();
+        _books.CheckContexts();
         var late = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
         late.OnApplying(StepOf(_context with { Time = _context.Time + Ms(1) }));
-        Red("OWN", "was applied with", late.JudgeContexts);
+        Red("OWN", "was applied with", late.CheckContexts);
     }
 
     /// <summary>The <see cref="ReferenceReplica"/> runs the model.</summary>
@@ -108,9 +108,9 @@ public sealed class OwnMachineTests
         var movement = new Warehouse.Movement(Item: 1, Change: 2);
         var warehouse = (Warehouse)Warehouse.Own.Create();
         byte[] command = warehouse.Encode(movement);
-        WarehouseModel.JudgeEncoded(movement, command);
-        Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, command[..^1]));
-        Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
+        WarehouseModel.CheckEncoded(movement, command);
+        Red("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, command[..^1]));
+        Red("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
     }
 
     private static MachineStep StepOf(ApplyContext context) => new(StepKind.Command, context, Command);

@@ -13,6 +13,6 @@ public sealed class WarehouseModelTests
         var untouched = (Warehouse)Warehouse.Own.Create();
         byte[] command = untouched.Encode(new Warehouse.Movement(Item: 1, Change: 2));
         var applied = new Applied<IStateMachine, byte[], byte[]>(new ApplyContext(1), command, System.Text.Encoding.UTF8.GetBytes(reply), untouched);
-        Assert.StartsWith(reason, Assert.Throws<InvalidOperationException>(() => new WarehouseModel().Judge(applied)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(reason, Assert.Throws<InvalidOperationException>(() => new WarehouseModel().Check(applied)).Message, StringComparison.Ordinal);
     }
 }

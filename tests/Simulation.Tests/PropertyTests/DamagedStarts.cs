@@ -198,7 +198,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     private NodeRecovery? Start(bool hasStrays)
     {
         DiskTruth before = Truth();
-        var judge = new StartupChecker(node, before, _past);
+        var checker = new StartupChecker(node, before, _past);
         _story.Add("a start");
         if (hasStrays) StrayFiles.Put(disk);
         NodeRecovery found;
@@ -208,7 +208,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         }
         catch (StorageDamagedException rejection)
         {
-            judge.OnRejected(rejection.Message);
+            checker.OnRejected(rejection.Message);
             return null;
         }
 
@@ -216,8 +216,8 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (hasStrays) StrayFiles.TakeBack(node, disk);
         DiskTruth after = Truth();
         IReadOnlyList<LogPosition> settled = owed.Settled;
-        judge.OnStarted(found, settled, after);
-        JudgeClaim(found, judge, settled);
+        checker.OnStarted(found, settled, after);
+        CheckClaim(found, checker, settled);
         if (_past == PastCorruption.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
             throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
         if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
@@ -226,10 +226,10 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         return found;
     }
 
-    private void JudgeClaim(NodeRecovery found, StartupChecker judge, IReadOnlyList<LogPosition> settled)
+    private void CheckClaim(NodeRecovery found, StartupChecker checker, IReadOnlyList<LogPosition> settled)
     {
         LogRecovery report = found.Storage;
-        bool mayClaim = judge.MayClaimCorruption(settled) || judge.Corruption.HasFlag(PastCorruption.Doubt);
+        bool mayClaim = checker.MayClaimCorruption(settled) || checker.Corruption.HasFlag(PastCorruption.Doubt);
         if (report.Recovery != RecoveryReason.None && !owed.SaysRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))

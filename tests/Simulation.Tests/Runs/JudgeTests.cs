@@ -8,7 +8,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Runs;
 
 /// <summary>Each checker runs on a healthy cluster, and on one that has a hidden fault or is checked against options that it does not use.</summary>
-public sealed class JudgeTests
+public sealed class CheckerTests
 {
     private static readonly TimeSpan Patience = Ms(3000);
 

@@ -66,9 +66,9 @@ public sealed class WorkloadTests
         books.OnBegun("count0", adds: true);
         books.OnBegun("count0", adds: true);
         books.OnFailed("count0");
-        books.JudgeEnd(_ => 1);
-        books.JudgeEnd(_ => 2);
-        Assert.Throws<ViolationException>(() => books.JudgeEnd(_ => 0));
-        Assert.Throws<ViolationException>(() => books.JudgeEnd(_ => 3));
+        books.CheckEnd(_ => 1);
+        books.CheckEnd(_ => 2);
+        Assert.Throws<ViolationException>(() => books.CheckEnd(_ => 0));
+        Assert.Throws<ViolationException>(() => books.CheckEnd(_ => 3));
     }
 }

@@ -56,12 +56,12 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
     public static string NameOf<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
-    /// <param name="verdict">The reason why access was denied.</param>
+    /// <param name="accessResult">The reason why access was denied.</param>
     /// <param name="user">The user name that the caller gave, or null if it gave none.</param>
-    public DEngineException ToAccessException(AccessCheckResult verdict, string? user)
+    public DEngineException ToAccessException(AccessCheckResult accessResult, string? user)
     {
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
-        if (verdict == AccessCheckResult.Denied)
+        if (accessResult == AccessCheckResult.Denied)
             return new PermissionDeniedException($"Permission denied: the roles of {caller} do not allow {this}. Nothing was done. {Remedy}");
         return new UnauthenticatedException($"Authentication is required for {this}, but " + (user is null
             ? "the request has no valid credentials; its token may have expired."

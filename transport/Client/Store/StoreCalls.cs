@@ -72,7 +72,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         var query = new StoreQuery.RevisionAt(Math.Max(0, time.ToUnixTimeMilliseconds()));
         StoreResponse response = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
         return response.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
-            : found.Verdict == TimeResultKind.Exact ? found.Revision
+            : found.Kind == TimeResultKind.Exact ? found.Revision
             : throw TimeUnavailableException.Of(time, found);
     }
 

@@ -185,9 +185,9 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     {
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return default;
         CountInherited(engine, applied);
-        WriteCheckResult deletions = JudgeDeletions(command, engine);
+        WriteCheckResult deletions = CheckDeletions(command, engine);
         if (!deletions.IsAccepted) return deletions;
-        WriteCheckResult growth = JudgeGrowth(command, engine, isOutgrown);
+        WriteCheckResult growth = CheckGrowth(command, engine, isOutgrown);
         return growth with { Cost = growth.Cost + deletions.Cost };
     }
 
@@ -195,7 +195,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// Checks the deletions in a command. Deletions have their own budget, so that a full store can be emptied. A deletion that exceeds that budget is
     /// rejected. A deletion that only finds the budget in use waits for a commit or a compaction, which happen automatically.
     /// </summary>
-    private WriteCheckResult JudgeDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
+    private WriteCheckResult CheckDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
     {
         long room = DeletionBytesMax;
         long comingBytes = (ledger.Growth + _inherited.Growth).IndexBytes;
@@ -218,7 +218,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         return new WriteCheckResult(Cost: new WriteCost(DeletionBytes: cost.Bytes));
     }
 
-    private WriteCheckResult JudgeGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
+    private WriteCheckResult CheckGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
     {
         // Far from every limit, the command need not be parsed.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + unwrapped.Payload.Length);

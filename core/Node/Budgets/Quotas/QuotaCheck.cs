@@ -80,8 +80,8 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
             if (keys == 0 && bytes == 0) continue;
             (Quota quota, PrefixUsage use) = prefix;
             (long Keys, long Bytes) coming = InFlight(engine).GrowthOf(prefix);
-            Rejection? rejection = Judge(RejectionCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
-                ?? Judge(RejectionCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
+            Rejection? rejection = CheckLimit(RejectionCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
+                ?? CheckLimit(RejectionCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
             if (rejection is not null) return rejection;
         }
 
@@ -101,7 +101,7 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
 
         if (inFlight.Changing.Users.ContainsKey(owner)) return Undecided(owner);
         (long held, long coming) = (engine.Leases.CountsByOwner.GetValueOrDefault(owner), inFlight.GrantsOf(owner));
-        return Judge(RejectionCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)
+        return CheckLimit(RejectionCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)
             ?? (!OwnerShare.IsUsedUp(held + coming, FreeLeases(owner, engine) - inFlight.GrantCount) ? null
                 : new Rejection(CommandStatus.StorageFull, RejectionCause.LeaseShare) { Subject = owner, Amount = held + coming });
     }
@@ -114,7 +114,7 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
         owner.Length == 0 ? int.MaxValue : StoreLimits.LeasesMax - engine.Leases.GrantedCount,
         memory.RejectionThresholdBytes is > 0 and var limit ? (limit - memory.DataBytes) / StoreSize.LeaseBytes : int.MaxValue);
 
-    private Rejection? Judge(RejectionCause cause, string name, long? limit, long used, long coming, long more) =>
+    private Rejection? CheckLimit(RejectionCause cause, string name, long? limit, long used, long coming, long more) =>
         limit is not { } most || more == 0 || used + coming + more <= most ? null
         : used + more > most && HasCaughtUp ? new Rejection(CommandStatus.StorageFull, cause) { Subject = name, Amount = used, Limit = most }
         : Undecided(name);

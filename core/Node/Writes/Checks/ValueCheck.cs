@@ -25,8 +25,8 @@ internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingConditio
     public WriteCheckResult Check(in Write write, TimeSpan now)
     {
         if (write.Command.Kind != EntryKind.Command || Gate is not { } gate) return default;
-        GateResult verdict = gate.Check(write.Command.Payload.Span, IsStoreSettled);
-        return new WriteCheckResult(verdict.Rejection, verdict.Wait, new WriteCost(Values: verdict.Values));
+        GateResult result = gate.Check(write.Command.Payload.Span, IsStoreSettled);
+        return new WriteCheckResult(result.Rejection, result.Wait, new WriteCost(Values: result.Values));
     }
 
     /// <summary>Called when the first queued write has to wait. The values of the writes after it are read along with its own.</summary>

@@ -88,7 +88,7 @@ internal sealed record StoreResponse(StoreStatus Status, long AppliedIndex, long
     /// <summary>
     /// Whether a lagging node could have given this response wrongly. If so, it is valid only if it comes from a state that a linearizable read has confirmed.
     /// </summary>
-    public bool MayBeOutdated => Status is StoreStatus.FutureRevision or StoreStatus.UpgradeRequired || Time is { Verdict: not TimeResultKind.Span };
+    public bool MayBeOutdated => Status is StoreStatus.FutureRevision or StoreStatus.UpgradeRequired || Time is { Kind: not TimeResultKind.Span };
 }
 
 /// <summary>A watch request, as a node receives it.</summary>

@@ -25,8 +25,8 @@ internal enum TimeResultKind : byte
 /// <summary>
 /// The response to <see cref="StoreQuery.RevisionAt"/> or <see cref="StoreQuery.TimeOf"/>. Times are in milliseconds since 1970, and 0 means none.
 /// </summary>
-/// <param name="Verdict">The kind of result, which determines which other fields are valid.</param>
+/// <param name="Kind">The kind of result, which determines which other fields are valid.</param>
 /// <param name="Revision">The revision, if the result is exact.</param>
 /// <param name="EarlierMs">The start of a span. In a rejection, the nearest earlier time that has an exact result.</param>
 /// <param name="LaterMs">The end of a span. In a rejection, the nearest later time that has an exact result.</param>
-internal sealed record TimeResponse(TimeResultKind Verdict, long Revision = 0, long EarlierMs = 0, long LaterMs = 0);
+internal sealed record TimeResponse(TimeResultKind Kind, long Revision = 0, long EarlierMs = 0, long LaterMs = 0);

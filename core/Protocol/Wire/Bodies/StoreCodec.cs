@@ -73,7 +73,7 @@ internal static class StoreCodec
             .Flags(response.More || response.Access is { OmitsServices: true }, response.Reply is not null, response.Access is not null, response.Time is not null);
         response.Reply?.Write(fields);
         response.Access?.Write(fields);
-        if (response.Time is { } time) fields.Byte((byte)time.Verdict).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
+        if (response.Time is { } time) fields.Byte((byte)time.Kind).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
         fields.Number(response.Pages.Count);
         foreach (RangeResult page in response.Pages) Write(fields, page);
         fields.Number(response.Leases.Count);

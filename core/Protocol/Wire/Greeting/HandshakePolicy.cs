@@ -50,7 +50,7 @@ public static class HandshakePolicy
     /// </summary>
     public static ServerHello Answer(ClientHello hello, HandshakeIdentity own)
     {
-        HandshakeStatus status = Judge(hello, own);
+        HandshakeStatus status = Validate(hello, own);
         bool ok = status == HandshakeStatus.Ok;
         return new ServerHello
         {
@@ -73,7 +73,7 @@ public static class HandshakePolicy
         FrameBytesMax = own.ClientFrameBytesMax,
     };
 
-    private static HandshakeStatus Judge(ClientHello hello, HandshakeIdentity own)
+    private static HandshakeStatus Validate(ClientHello hello, HandshakeIdentity own)
     {
         bool peer = hello.Role != ConnectionRole.Client;
         if (hello.VersionMin == 0 || hello.VersionMin > hello.VersionMax || peer == hello.Sender.IsNone) return HandshakeStatus.BadHello;

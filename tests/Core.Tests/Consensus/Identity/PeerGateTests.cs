@@ -15,20 +15,20 @@ public sealed class PeerGateTests
     public void Nothing_is_checked_if_one_side_has_no_directory()
     {
         DirectoryStamp foreign = StampOf(2) with { History = new HistoryId(0, 8, 8) };
-        Assert.Equal(SenderVerdict.OtherHistory, Judge(foreign));
-        Assert.Equal(SenderVerdict.Admitted, Judge(foreign with { Directory = default }));
-        Assert.Equal(SenderVerdict.Admitted, _gate.Judge(N2, foreign, StampOf(1) with { Directory = default }, default, false, default, false, default));
+        Assert.Equal(SenderCheckResult.OtherHistory, Check(foreign));
+        Assert.Equal(SenderCheckResult.Admitted, Check(foreign with { Directory = default }));
+        Assert.Equal(SenderCheckResult.Admitted, _gate.CheckSender(N2, foreign, StampOf(1) with { Directory = default }, default, false, default, false, default));
         Assert.Equal((0, default), (_gate.Changes, _gate.StampOf(N2)));
     }
 
     [Fact]
     public void An_incarnation_before_the_logged_or_the_last_seen_one_is_rejected()
     {
-        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 1)));
-        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 4)));
-        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 3), responding: 3));
-        Assert.Equal(SenderVerdict.EarlierLife, Judge(StampOf(2, life: 2)));
-        Assert.Equal(SenderVerdict.Admitted, Judge(Wiped));
+        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 1)));
+        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, life: 4)));
+        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 3), responding: 3));
+        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 2)));
+        Assert.Equal(SenderCheckResult.Admitted, Check(Wiped));
     }
 
     [Theory]
@@ -42,19 +42,19 @@ public sealed class PeerGateTests
     public void A_new_incarnation_is_accepted_if_it_responds_at_the_address_or_nothing_does_and_the_previous_one_is_silent(
         bool wasHeard, int silentMs, uint responding, bool hasLeader, bool isBelieved)
     {
-        if (wasHeard) Judge(StampOf(2), at: 5000);
-        SenderVerdict verdict = Judge(StampOf(2, life: 3), 5000 + silentMs, responding, hasLeader);
-        Assert.Equal(isBelieved ? SenderVerdict.Admitted : SenderVerdict.LifeBeforeGoesOn, verdict);
+        if (wasHeard) Check(StampOf(2), at: 5000);
+        SenderCheckResult result = Check(StampOf(2, life: 3), 5000 + silentMs, responding, hasLeader);
+        Assert.Equal(isBelieved ? SenderCheckResult.Admitted : SenderCheckResult.LifeBeforeGoesOn, result);
         Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
     }
 
     [Fact]
     public void A_logged_or_accepted_incarnation_stays_accepted_whatever_responds_at_the_address()
     {
-        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2), responding: 9));
-        Judge(StampOf(2, life: 3), responding: 3);
-        Assert.Equal(SenderVerdict.Admitted, Judge(StampOf(2, life: 3), responding: 9));
-        Assert.Equal(SenderVerdict.LifeBeforeGoesOn, Judge(StampOf(2, life: 3) with { Directory = OtherDirectory }, responding: 9));
+        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2), responding: 9));
+        Check(StampOf(2, life: 3), responding: 3);
+        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, life: 3), responding: 9));
+        Assert.Equal(SenderCheckResult.LifeBeforeGoesOn, Check(StampOf(2, life: 3) with { Directory = OtherDirectory }, responding: 9));
     }
 
     [Theory]
@@ -64,18 +64,18 @@ public sealed class PeerGateTests
     [InlineData("2x", true, true)]
     public void Only_a_response_is_rejected_for_coming_from_a_directory_other_than_the_known_one(string member, bool isResponse, bool isRejected)
     {
-        SenderVerdict verdict = _gate.Judge(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isResponse, default, false, default);
-        Assert.Equal(isRejected ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted, verdict);
+        SenderCheckResult result = _gate.CheckSender(N2, StampOf(2), StampOf(1), Parse(member).Members[0], isResponse, default, false, default);
+        Assert.Equal(isRejected ? SenderCheckResult.OtherDirectory : SenderCheckResult.Admitted, result);
         Assert.Equal(StampOf(2), _gate.StampOf(N2));
     }
 
     [Fact]
     public void Only_a_stamp_that_differs_from_the_previous_one_counts_as_a_change()
     {
-        Judge(StampOf(2));
-        Judge(StampOf(2));
+        Check(StampOf(2));
+        Check(StampOf(2));
         Assert.Equal(1, _gate.Changes);
-        Judge(StampOf(2) with { Address = "moved:1" });
+        Check(StampOf(2) with { Address = "moved:1" });
         Assert.Equal((2, "moved:1"), (_gate.Changes, _gate.StampOf(N2).Address));
         Assert.Equal(Incarnation.None, _gate.IncarnationOf(N2, OtherDirectory));
         Assert.Equal(Incarnation.None, _gate.IncarnationOf(N3, DirectoryOf(2)));
@@ -87,7 +87,7 @@ public sealed class PeerGateTests
         Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
         Assert.False(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
         Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
-        Judge(StampOf(2));
+        Check(StampOf(2));
         Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
     }
 
@@ -95,7 +95,7 @@ public sealed class PeerGateTests
     public void A_new_fork_is_an_incarnation_of_the_seen_directory_that_is_not_in_its_past_and_was_not_the_last_one_rejected()
     {
         Assert.False(_gate.IsNewFork(N2, Fork));
-        Judge(StampOf(2));
+        Check(StampOf(2));
         Assert.False(_gate.IsNewFork(N2, StampOf(2, life: 1)));
         Assert.False(_gate.IsNewFork(N2, Fork with { Directory = OtherDirectory }));
         Assert.True(_gate.IsNewFork(N2, Fork));
@@ -136,12 +136,12 @@ public sealed class PeerGateTests
         _gate.OnAsked(N2, Ms(200));
         Assert.False(_gate.IsSilent(N2, Ms(100)));
         Assert.True(_gate.IsSilent(N2, Ms(101)));
-        Judge(StampOf(2), at: 300);
+        Check(StampOf(2), at: 300);
         Assert.False(_gate.IsSilent(N2, Ms(9000)));
     }
 
-    private SenderVerdict Judge(DirectoryStamp sender, int at = 0, uint responding = 0, bool hasLeader = false) =>
-        _gate.Judge(N2, sender, StampOf(1), Parse("2").Members[0], isResponse: false, Life(responding), hasLeader, Ms(at));
+    private SenderCheckResult Check(DirectoryStamp sender, int at = 0, uint responding = 0, bool hasLeader = false) =>
+        _gate.CheckSender(N2, sender, StampOf(1), Parse("2").Members[0], isResponse: false, Life(responding), hasLeader, Ms(at));
 
     private bool IsRejectedForLong(DirectoryStamp sender, int at) => _gate.RecordRejection(N2, sender, Ms(at), Ms(2000));
 }

@@ -62,7 +62,7 @@ public sealed class StandingTests
         DirectoryStamp said = own with { Directory = new NodeIdentity(2) };
         var member = new Member(N2, MembershipRole.Voter, said.Directory);
         foreach (DirectoryStamp stamp in (DirectoryStamp[])[said, default])
-            Assert.Equal(SenderVerdict.Admitted, gate.Judge(N2, stamp, own, member, isResponse: true, said.Incarnation, hasLeader: false, TimeSpan.Zero));
+            Assert.Equal(SenderCheckResult.Admitted, gate.CheckSender(N2, stamp, own, member, isResponse: true, said.Incarnation, hasLeader: false, TimeSpan.Zero));
 
         Assert.Equal(said, gate.StampOf(N2));
     }

@@ -116,13 +116,13 @@ public sealed class SameEverywhereTests
     [Fact]
     public void A_value_that_differs_between_machines_causes_one_warning_without_a_version_and_a_rejection_with_one()
     {
-        Judge(new Box<Names>(["a"]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
-        Judge(new Box<Names>([]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
-        Judge(new Box<ImmutableSortedSet<(int, string)>>([]), "state.Value is sorted by the culture", "CompareOrdinal");
-        Judge(ImmutableList.Create(Local, Local), "state[].Value is a DateTime of kind Local", "DateTimeOffset");
-        Judge(new Rounded(1.50m), "state.Value comes back equal but not the same", "JsonConverter");
+        Check(new Box<Names>(["a"]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
+        Check(new Box<Names>([]), "state.Value is sorted by the culture", "StringComparer.Ordinal");
+        Check(new Box<ImmutableSortedSet<(int, string)>>([]), "state.Value is sorted by the culture", "CompareOrdinal");
+        Check(ImmutableList.Create(Local, Local), "state[].Value is a DateTime of kind Local", "DateTimeOffset");
+        Check(new Rounded(1.50m), "state.Value comes back equal but not the same", "JsonConverter");
 
-        static void Judge<T>(T state, string cause, string cure)
+        static void Check<T>(T state, string cause, string cure)
         {
             JsonFormat<T> format = Format(state);
             format.Pieces(state);

@@ -50,7 +50,7 @@ public sealed class CallerTests
         _cluster[2].IsCutOff = true;
         Apply([new(AccessAction.RevokeRole, "admin", "root")]);
         _cluster.Run(seconds: 5);
-        Assert.True(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true)?.PermissionsOf(admin)?.IsRoot);
+        Assert.True(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true)?.PermissionsOf(admin)?.IsRoot);
 
         PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
         _cluster[2].IsCutOff = false;
@@ -98,11 +98,11 @@ public sealed class CallerTests
     [Fact]
     public void A_node_that_has_not_caught_up_with_its_leader_decides_nothing_alone()
     {
-        Assert.Null(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false));
+        Assert.Null(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: false));
 
         _cluster[2].IsCutOff = true;
         _cluster.Run(seconds: 5);
-        Assert.NotNull(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: false)?.FindUser("admin"));
+        Assert.NotNull(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: false)?.FindUser("admin"));
     }
 
     private void AddAdministrator() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);

@@ -20,9 +20,9 @@ internal static class MembershipProperty
         for (int round = 0; round < Rounds; round++)
         {
             PlainMembers other = Vary(list, dice);
-            if (other.IsSound) JudgePair(list, other);
-            JudgeBytes(other.ToBytes(), other.IsSound);
-            JudgeBytes(Corrupt(list.ToBytes(), dice), isSound: null);
+            if (other.IsSound) CheckPair(list, other);
+            CheckBytes(other.ToBytes(), other.IsSound);
+            CheckBytes(Corrupt(list.ToBytes(), dice), isSound: null);
         }
 
         TryHistory(dice);
@@ -54,7 +54,7 @@ internal static class MembershipProperty
         }
     }
 
-    private static void JudgePair(PlainMembers list, PlainMembers other)
+    private static void CheckPair(PlainMembers list, PlainMembers other)
     {
         (Membership left, Membership right) = (list.Build(), other.Build());
         Expect(left.Equals(right) == list.IsSameAs(other), $"is wrong about being equal to {other}", list);
@@ -63,7 +63,7 @@ internal static class MembershipProperty
     }
 
     /// <summary>Each configuration has exactly one encoding, so a decoded configuration must be valid and must encode to the same bytes.</summary>
-    private static void JudgeBytes(byte[] bytes, bool? isSound)
+    private static void CheckBytes(byte[] bytes, bool? isSound)
     {
         PlainMembers? read = MembershipFormat.TryRead(bytes) is { } membership ? PlainMembers.Of(membership) : null;
         bool isRight = read is null ? isSound != true : read.IsSound && read.ToBytes().AsSpan().SequenceEqual(bytes);

@@ -125,7 +125,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         if (IsAtHand(_end)) Holds(!_node.IsFilling, "peers that have all of a gap fill it in one round");
         bool isPatient = _dice.Chance(0.7);
         for (int idle = 0; isPatient && idle < 2 && _node.IsFilling;) idle = NextRound() ? 0 : idle + 1;
-        Judge(piece => isPatient ? IsKnown(piece) : IsAtHand(piece), isPatient);
+        Check(piece => isPatient ? IsKnown(piece) : IsAtHand(piece), isPatient);
     }
 
     /// <returns>Whether the node has asked for anything new.</returns>
@@ -192,7 +192,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         return false;
     }
 
-    private void Judge(Func<Entry[], bool> mustJoin, bool isPatient)
+    private void Check(Func<Entry[], bool> mustJoin, bool isPatient)
     {
         LogPosition start = LogTree.LastOf(_own.Path), end = _end[^1].Position;
         bool isOvertaken = _end[0].Index <= _own.SnapshotIndex || !LogTree.Has(_tree.UpTo(end), Log.Base);

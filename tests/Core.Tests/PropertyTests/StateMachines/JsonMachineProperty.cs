@@ -26,7 +26,7 @@ internal static class JsonMachineProperty
             var command =
                 new Setting(dice.Below(2), dice.OneOf<int?>(null, 0, 1), dice.OneOf(0, 1, double.NaN), dice.OneOf(null, "", "a"), new(dice.Below(2)), dice.Below(2));
             byte[] bytes = machine.Encode(command);
-            JudgeEncoding(command, bytes);
+            CheckEncoding(command, bytes);
             TryBytes(machine, bytes, dice);
         }
 
@@ -44,7 +44,7 @@ internal static class JsonMachineProperty
         Expect(Thrown.By<CaptureFailedException>(() => capture.WriteNext(new StrictWriter())) is null == (text == "a"), "is wrong about a snapshot");
     }
 
-    public static void JudgeEncoding(Setting command, byte[] bytes)
+    public static void CheckEncoding(Setting command, byte[] bytes)
     {
         (string Name, bool IsUsed)[] members =
         [

@@ -30,16 +30,16 @@ internal static class RoundTripProperty
             // A value nested this deeply may be a cycle.
             if (depth == NestingMax) pair = pair with { Path = "" };
             for (; depth > 0; depth--) pair = Wrap(pair, dice.Below(depth > 2 ? 2 : 3));
-            Judge(pair.Written, pair.Read, pair.Path);
+            Check(pair.Written, pair.Read, pair.Path);
         }
 
-        JudgeFailure(isOfRead: dice.OneIn(2), dice.OneIn(3) ? new InsufficientMemoryException() : new InvalidOperationException($"Failure {dice.Below(100)}."));
+        CheckFailure(isOfRead: dice.OneIn(2), dice.OneIn(3) ? new InsufficientMemoryException() : new InvalidOperationException($"Failure {dice.Below(100)}."));
     }
 
     /// <param name="written">The value.</param>
     /// <param name="read">The value that is read back.</param>
     /// <param name="path">Where they differ, or null if they are equal.</param>
-    public static void Judge(object? written, object? read, string? path)
+    public static void Check(object? written, object? read, string? path)
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new Converter(new Holder(read)));
         string? rejection = Thrown.By<NotSupportedException>(() => RoundTrip.Write(new Holder(written), json, "state"))?.Message;
@@ -49,7 +49,7 @@ internal static class RoundTripProperty
     }
 
     /// <summary>A converter's exception becomes a rejection with its message. Out of memory does not, because the value is not the cause.</summary>
-    private static void JudgeFailure(bool isOfRead, Exception failure)
+    private static void CheckFailure(bool isOfRead, Exception failure)
     {
         JsonTypeInfo<Holder> json = JsonMetadataServices.CreateValueInfo<Holder>(Options, new FailingConverter(isOfRead, failure));
         Exception? thrown = Thrown.By<Exception>(() => RoundTrip.Write(new Holder(1), json, "state"));

@@ -49,7 +49,7 @@ internal static class ValueCopierProperty
     }
 
     /// <returns>Whether the value skips the read-back check.</returns>
-    public static bool Judge<T>(T value, int options, JsonStrictness strictness, bool isNative)
+    public static bool Check<T>(T value, int options, JsonStrictness strictness, bool isNative)
     {
         (JsonFormat<T> format, ValueCopier copier) = Formats<T>.Of(options, strictness, isNative);
         using JsonScope.Entered entered = new JsonScope(format.Rules).Enter();
@@ -58,8 +58,8 @@ internal static class ValueCopierProperty
             : throw new XunitException($"{value} is spared under options {options} ({strictness}, native: {isNative}), but: {rejection.Message}");
     }
 
-    private static void Judge<T>(TestDice dice, T value) =>
-        Judge(value, dice.OneIn(2) ? 0 : dice.Below(Options.Length), dice.Among(Enum.GetValues<JsonStrictness>()), isNative: dice.OneIn(4));
+    private static void Check<T>(TestDice dice, T value) =>
+        Check(value, dice.OneIn(2) ? 0 : dice.Below(Options.Length), dice.Among(Enum.GetValues<JsonStrictness>()), isNative: dice.OneIn(4));
 
     private static void DrawPlain(TestDice dice)
     {
@@ -67,18 +67,18 @@ internal static class ValueCopierProperty
         long ticks = dice.OneOf(0, DateTime.MaxValue.Ticks, dice.Bits() % DateTime.MaxValue.Ticks);
         Action[] draws =
         [
-            () => Judge(dice, DrawText(dice)),
-            () => Judge(dice, (char)bits),
-            () => Judge(dice, new Pair<long, Int128>(bits, (Int128)bits << 64)),
-            () => Judge(dice, new decimal(dice.OneOf(0, 100, (int)bits), dice.OneOf(0, (int)(bits >> 32)), dice.OneOf(0, -1), dice.OneIn(2), (byte)dice.Below(29))),
-            () => Judge(dice, dice.OneOf(BitConverter.Int64BitsToDouble(bits), double.NegativeInfinity)),
-            () => Judge(dice, dice.OneOf(BitConverter.Int32BitsToSingle((int)bits), -0f, float.PositiveInfinity)),
-            () => Judge(dice, dice.OneOf(BitConverter.Int16BitsToHalf((short)bits), Half.NegativeZero, Half.NegativeInfinity)),
-            () => Judge(dice, new Pair<TimeSpan, Guid>(new(bits), new(dice.Bytes(16)))),
-            () => Judge(dice, new Pair<DateOnly, TimeOnly>(DateOnly.FromDateTime(new(ticks)), TimeOnly.FromDateTime(new(ticks)))),
-            () => Judge(dice, new DateTime(ticks, (DateTimeKind)dice.Below(3))),
-            () => Judge(dice, new DateTimeOffset(ticks, TimeSpan.FromMinutes(dice.Below(841) * (ticks < TimeSpan.TicksPerDay ? -1 : 1)))),
-            () => Judge(dice, dice.OneIn(4) ? null : (Color?)dice.Below(5)),
+            () => Check(dice, DrawText(dice)),
+            () => Check(dice, (char)bits),
+            () => Check(dice, new Pair<long, Int128>(bits, (Int128)bits << 64)),
+            () => Check(dice, new decimal(dice.OneOf(0, 100, (int)bits), dice.OneOf(0, (int)(bits >> 32)), dice.OneOf(0, -1), dice.OneIn(2), (byte)dice.Below(29))),
+            () => Check(dice, dice.OneOf(BitConverter.Int64BitsToDouble(bits), double.NegativeInfinity)),
+            () => Check(dice, dice.OneOf(BitConverter.Int32BitsToSingle((int)bits), -0f, float.PositiveInfinity)),
+            () => Check(dice, dice.OneOf(BitConverter.Int16BitsToHalf((short)bits), Half.NegativeZero, Half.NegativeInfinity)),
+            () => Check(dice, new Pair<TimeSpan, Guid>(new(bits), new(dice.Bytes(16)))),
+            () => Check(dice, new Pair<DateOnly, TimeOnly>(DateOnly.FromDateTime(new(ticks)), TimeOnly.FromDateTime(new(ticks)))),
+            () => Check(dice, new DateTime(ticks, (DateTimeKind)dice.Below(3))),
+            () => Check(dice, new DateTimeOffset(ticks, TimeSpan.FromMinutes(dice.Below(841) * (ticks < TimeSpan.TicksPerDay ? -1 : 1)))),
+            () => Check(dice, dice.OneIn(4) ? null : (Color?)dice.Below(5)),
         ];
         dice.Among(draws)();
     }
@@ -89,26 +89,26 @@ internal static class ValueCopierProperty
         decimal amount = dice.OneOf(0m, 0.00m, 1.5m);
         Action[] draws =
         [
-            () => Judge(dice, new Pair<string, ImmutableArray<Line>>(text, number == 0 ? default : [new(text, amount), null!])),
-            () => Judge(dice, ImmutableList.Create<Line>(number == 0 ? new Heir(text, amount) : new Line(text, amount))),
-            () => Judge(dice, new Optional(number, amount, dice.OneIn(2) ? null : text)),
-            () => Judge(dice, new Initialized { Number = number, Other = dice.Below(2) }),
-            () => Judge(dice, new Money(amount) { Currency = text }),
-            () => Judge(dice, (number, text)),
-            () => Judge(dice, new Trimming("") { Text = text }),
-            () => Judge(dice, new Positive(1) { Number = number }),
-            () => Judge(dice, new Hiding(1) { Hidden = number }),
-            () => Judge(dice, new Ignoring(number, 1)),
-            () => Judge(dice, new Unread(number, 1)),
-            () => Judge(dice, new Clamping { Number = number }),
-            () => Judge(dice, new Computing(number)),
-            () => Judge(dice, new Checking(number)),
-            () => Judge(dice, new Converted(number)),
-            () => Judge(dice, new Quoting(number)),
-            () => Judge(dice, new Knowing(Knowing.Usual)),
-            () => Judge(dice, new Owner(1, new Owned()) with { Id = number }),
-            () => Judge(dice, new Pair<int, ImmutableSortedSet<string>>(number, ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase, "a"))),
-            () => Judge(dice, Enumerable.Range(0, dice.OneOf(0, 1, 300)).Aggregate(new Link(0, null), (next, place) => new Link(place, next))),
+            () => Check(dice, new Pair<string, ImmutableArray<Line>>(text, number == 0 ? default : [new(text, amount), null!])),
+            () => Check(dice, ImmutableList.Create<Line>(number == 0 ? new Heir(text, amount) : new Line(text, amount))),
+            () => Check(dice, new Optional(number, amount, dice.OneIn(2) ? null : text)),
+            () => Check(dice, new Initialized { Number = number, Other = dice.Below(2) }),
+            () => Check(dice, new Money(amount) { Currency = text }),
+            () => Check(dice, (number, text)),
+            () => Check(dice, new Trimming("") { Text = text }),
+            () => Check(dice, new Positive(1) { Number = number }),
+            () => Check(dice, new Hiding(1) { Hidden = number }),
+            () => Check(dice, new Ignoring(number, 1)),
+            () => Check(dice, new Unread(number, 1)),
+            () => Check(dice, new Clamping { Number = number }),
+            () => Check(dice, new Computing(number)),
+            () => Check(dice, new Checking(number)),
+            () => Check(dice, new Converted(number)),
+            () => Check(dice, new Quoting(number)),
+            () => Check(dice, new Knowing(Knowing.Usual)),
+            () => Check(dice, new Owner(1, new Owned()) with { Id = number }),
+            () => Check(dice, new Pair<int, ImmutableSortedSet<string>>(number, ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase, "a"))),
+            () => Check(dice, Enumerable.Range(0, dice.OneOf(0, 1, 300)).Aggregate(new Link(0, null), (next, place) => new Link(place, next))),
         ];
         dice.Among(draws)();
     }

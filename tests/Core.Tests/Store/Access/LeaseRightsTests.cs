@@ -25,7 +25,7 @@ public sealed class LeasePermissionTests
     public void One_key_in_a_gap_between_the_permissions_forbids_the_lease()
     {
         var random = new DeterministicRandom(5);
-        HashSet<bool> verdicts = [];
+        HashSet<bool> results = [];
         for (int round = 0; round < 3000; round++)
         {
             List<KeyRange> ranges = [];
@@ -40,10 +40,10 @@ public sealed class LeasePermissionTests
             for (long i = random.Next(7); i > 0; i--) keys.Add(Draw(ref random));
             bool expected = keys.TrueForAll(key => ranges.Exists(range => range.Contains(key)));
             Assert.Equal(expected, Writer(ranges).MayRun(Renewal.Encode().Span, LeaseOf(keys)));
-            verdicts.Add(expected);
+            results.Add(expected);
         }
 
-        Assert.Equal(2, verdicts.Count);
+        Assert.Equal(2, results.Count);
     }
 
     private static byte[] Draw(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];

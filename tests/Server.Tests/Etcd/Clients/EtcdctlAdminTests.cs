@@ -98,7 +98,7 @@ public sealed class EtcdctlAdminTests
     [TheoryWith("etcdctl")]
     [InlineData("perf", "Throughput")]
     [InlineData("datascale", "PASS: Approximate system memory used")]
-    public async Task The_checks_run_without_errors_and_leave_no_keys(string check, string verdict)
+    public async Task The_checks_run_without_errors_and_leave_no_keys(string check, string result)
     {
         using TestedCluster cluster = await TestedCluster.StartAsync(1);
         Etcdctl ctl = new(cluster.Addresses);
@@ -106,7 +106,7 @@ public sealed class EtcdctlAdminTests
         using Tool run = ctl.Start($"check {check}");
         await run.EndAsync();
 
-        Assert.True(run.Out.Contains(verdict, StringComparison.Ordinal) && !run.Out.Contains("ERROR", StringComparison.OrdinalIgnoreCase), $"{run}");
+        Assert.True(run.Out.Contains(result, StringComparison.Ordinal) && !run.Out.Contains("ERROR", StringComparison.OrdinalIgnoreCase), $"{run}");
         Assert.Equal("", await ctl.RunAsync("get / --prefix"));
     }
 }

@@ -67,7 +67,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         await Task.WhenAll(watching);
         Change[][] histories = [.. informers.Select(informer => informer.Events.Where(change => change.Kv.ModRevision <= _lists.Last().Revision).ToArray())];
         Assert.All(histories, history => Assert.Equal(histories[0], history));
-        Judge(histories[0]);
+        Check(histories[0]);
         Assert.NotEqual(0, _compactions);
         output.WriteLine($"{Kills} kills, {_acknowledged.Count} acknowledged writes, {histories[0].Length} events at each of {Informers} watchers, "
             + $"{informers.Sum(informer => informer.Resumptions)} resumptions, {_lists.Count} lists, {_compactions} compactions");
@@ -150,7 +150,7 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         _compactions++;
     }
 
-    private void Judge(Change[] history)
+    private void Check(Change[] history)
     {
         Assert.Equal(history.Select(change => change.Kv.ModRevision).Order(), history.Select(change => change.Kv.ModRevision));
         Assert.Empty(_acknowledged.Except(history.Select(change => (change.Kv.ModRevision, change.Kv.Key, change.Kv.Value))));

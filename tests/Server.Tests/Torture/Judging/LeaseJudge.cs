@@ -3,7 +3,7 @@ namespace DEngine.Server.Tests.Torture.Judging;
 /// <summary>
 /// Checks that a lease never ends early, ends with all its keys, and does not come back. It may end late, which only the end of the run bounds.
 /// </summary>
-internal sealed class LeaseJudge
+internal sealed class LeaseHistoryChecker
 {
     /// <summary>The cluster counts in whole milliseconds.</summary>
     private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
@@ -22,7 +22,7 @@ internal sealed class LeaseJudge
 
     /// <param name="call">A call that succeeded or was rejected.</param>
     /// <param name="state">The model at some time after the call's end.</param>
-    public void Judge(Call call, Model state)
+    public void Check(Call call, Model state)
     {
         Lease lease = _leases[call.Lease];
         bool isDone = call.Response.Outcome == Outcome.Done;

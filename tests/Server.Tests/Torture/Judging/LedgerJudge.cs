@@ -6,13 +6,13 @@ namespace DEngine.Server.Tests.Torture.Judging;
 internal readonly record struct LedgerEntry(long Number, TimeSpan SeenAt);
 
 /// <summary>Checks the service when the run is over. Its events give the order of its commands, as revisions do for the store.</summary>
-internal static class LedgerJudge
+internal static class LedgerHistoryChecker
 {
     /// <param name="calls">All commands and queries.</param>
     /// <param name="entries">All events, read after the last timer has fired.</param>
     /// <param name="tally">Counts the responses.</param>
     /// <returns>The state that the service must have.</returns>
-    public static Ledger.Head Judge(IReadOnlyList<Call> calls, IReadOnlyList<LedgerEntry> entries, Tally tally)
+    public static Ledger.Head Check(IReadOnlyList<Call> calls, IReadOnlyList<LedgerEntry> entries, Tally tally)
     {
         Dictionary<long, Call> unapplied = calls.Where(call => call.Kind == CallKind.Command && call.Response.Outcome != Outcome.Refused).ToDictionary(call => call.Number);
         Dictionary<long, Call> timers = [];
@@ -45,7 +45,7 @@ internal static class LedgerJudge
             if (call.Response.Revision < call.Floor) throw new WrongResponseException("a query is stale", call, $"{call.Floor} entries at least", call.Response.Text);
             string expected = $"{heads.ElementAtOrDefault((int)call.Response.Revision)}";
             if (call.Response.Text != expected) throw new WrongResponseException("the service has a wrong answer", call, expected, call.Response.Text);
-            tally.AddJudged(call);
+            tally.AddChecked(call);
         }
 
         return heads[^1];

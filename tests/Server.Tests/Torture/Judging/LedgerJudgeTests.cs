@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
-public sealed class LedgerJudgeTests
+public sealed class LedgerHistoryCheckerTests
 {
     /// <summary>Command 1 is acknowledged and has a 1 s timer, 2 has an unknown outcome, 3 is rejected, and a query follows.</summary>
     [Theory]
@@ -15,7 +15,7 @@ public sealed class LedgerJudgeTests
     [InlineData(new long[] { 1, -1 }, 1, 0.9, "a timer has fired early")]
     [InlineData(new long[] { 1, -1 }, 0, 2, "a query is stale")]
     [InlineData(new long[] { 1, 2, -1 }, 2, 2, "the service has a wrong answer")]
-    public void Commands_timers_and_queries_must_fit_the_events(long[] events, long queriedCount, double seenAtSeconds, string? verdict)
+    public void Commands_timers_and_queries_must_fit_the_events(long[] events, long queriedCount, double seenAtSeconds, string? result)
     {
         Script script = new();
         Ledger.Head head = new(1, 1, 1);
@@ -24,6 +24,6 @@ public sealed class LedgerJudgeTests
         script.Call(CallKind.Command, new(Outcome.Refused, "an error"));
         script.Call(CallKind.Query, new(Outcome.Done, $"{head with { Count = queriedCount }}", queriedCount));
         LedgerEntry[] entries = [.. events.Select(number => new LedgerEntry(number, TimeSpan.FromSeconds(seenAtSeconds)))];
-        Assert.Equal(verdict, Script.VerdictOf(() => LedgerJudge.Judge(script.Calls, entries, script.Tally)));
+        Assert.Equal(result, Script.ViolationOf(() => LedgerHistoryChecker.Check(script.Calls, entries, script.Tally)));
     }
 }

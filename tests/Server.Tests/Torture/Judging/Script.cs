@@ -18,14 +18,14 @@ internal sealed class Script
     public Tally Tally { get; } = new();
 
     /// <summary>Returns the violation that the checker finds, or null if there is none.</summary>
-    public static string? VerdictOf(Action judge) => Record.Exception(judge) is { } error ? Assert.IsType<WrongResponseException>(error).What : null;
+    public static string? ViolationOf(Action check) => Record.Exception(check) is { } error ? Assert.IsType<WrongResponseException>(error).What : null;
 
-    public static string? VerdictOnStore(Action<Script> play)
+    public static string? StoreViolationOf(Action<Script> play)
     {
         Script script = new();
         play(script);
         script.Put("last", revision: 1000);
-        return VerdictOf(new StoreJudge(script._history, script.Tally).Finish);
+        return ViolationOf(new StoreHistoryChecker(script._history, script.Tally).Finish);
     }
 
     public void Wait(double seconds) => _now += TimeSpan.FromSeconds(seconds);

@@ -7,10 +7,10 @@ namespace DEngine.Server.Tests.Torture.Judging;
 /// Checks the store during the run. Revisions give the order of all writes, so no search is needed. Each revision must be the model's result for one
 /// call, or the end of leases. Every other response must match the model at its revision, and be no older than the responses before the call began.
 /// </summary>
-internal sealed class StoreJudge(History history, Tally tally)
+internal sealed class StoreHistoryChecker(History history, Tally tally)
 {
     private readonly Timeline _timeline = new();
-    private readonly LeaseJudge _leases = new();
+    private readonly LeaseHistoryChecker _leases = new();
 
     /// <summary>Acknowledged writes by their revision, until that revision is seen.</summary>
     private readonly Dictionary<long, Call> _claims = [];
@@ -32,8 +32,8 @@ internal sealed class StoreJudge(History history, Tally tally)
         foreach (Sighting sighting in sightings)
         {
             if (sighting.FollowsGap) Skip(sighting);
-            else if (TakeWriter(sighting) is { } writer) JudgeWrite(writer, sighting);
-            else JudgeEndOfLeases(sighting);
+            else if (TakeWriter(sighting) is { } writer) CheckWrite(writer, sighting);
+            else CheckEndOfLeases(sighting);
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class StoreJudge(History history, Tally tally)
     public void Finish()
     {
         CatchUp();
-        while (_waiting.TryDequeue(out Call? call)) Judge(call, history.SeenThrough);
+        while (_waiting.TryDequeue(out Call? call)) Check(call, history.SeenThrough);
         if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased) throw new WrongResponseException("a lease never ends", leased, "no key with a lease", leased.Key);
     }
 
@@ -96,19 +96,19 @@ internal sealed class StoreJudge(History history, Tally tally)
         return writer;
     }
 
-    private void JudgeWrite(Call writer, Sighting sighting)
+    private void CheckWrite(Call writer, Sighting sighting)
     {
         if (sighting.Revision <= writer.Floor) throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
-        while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Judge(_waiting.Dequeue(), sighting.Revision - 1);
+        while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Check(_waiting.Dequeue(), sighting.Revision - 1);
         (string response, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
         if (writer.Response is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, response, text);
         Compare("a write has wrong events", writer, Show(changes), Show(sighting.Changes));
         _leases.OnWrite(writer);
         _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
-        if (writer.Response.HasChanged) tally.AddJudged(writer);
+        if (writer.Response.HasChanged) tally.AddChecked(writer);
     }
 
-    private void JudgeEndOfLeases(Sighting sighting)
+    private void CheckEndOfLeases(Sighting sighting)
     {
         Change[] changes = [.. sighting.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
         if (!changes.All(change => change is { Now: null, Previous.Lease: not 0 }))
@@ -123,28 +123,28 @@ internal sealed class StoreJudge(History history, Tally tally)
 
     /// <param name="call">A call that succeeded or was rejected.</param>
     /// <param name="ceiling">The highest revision that it can have seen.</param>
-    private void Judge(Call call, long ceiling)
+    private void Check(Call call, long ceiling)
     {
         CallResponse response = call.Response;
         if (response.HasChanged && _claims.ContainsKey(response.Revision))
             throw new WrongResponseException("an acknowledged write is lost", call, $"events at revision {response.Revision}", "none");
         if (response.Revision > ceiling) throw new WrongResponseException("an answer is from the future", call, $"revision {ceiling} at most", $"{response.Revision}");
-        if (call.Lease != 0) _leases.Judge(call, State);
+        if (call.Lease != 0) _leases.Check(call, State);
         if (response.HasChanged || response.Outcome == Outcome.Refused || call.Kind == CallKind.Compact) return;
         bool isKnown = call.Kind switch
         {
             CallKind.Grant or CallKind.Renew or CallKind.Revoke => true,
-            CallKind.Watch => JudgeBatch(call),
-            CallKind.Get => JudgeWithoutRevision(call, ceiling, state => state.Run(call.Request!, 0).Answer),
-            CallKind.LeaseKeys => JudgeWithoutRevision(call, ceiling, state => Texts.List(state.Rows.Where(row => row.Lease == call.Lease).Select(row => row.Key))),
-            _ => JudgeRead(call),
+            CallKind.Watch => CheckBatch(call),
+            CallKind.Get => CheckWithoutRevision(call, ceiling, state => state.Run(call.Request!, 0).Answer),
+            CallKind.LeaseKeys => CheckWithoutRevision(call, ceiling, state => Texts.List(state.Rows.Where(row => row.Lease == call.Lease).Select(row => row.Key))),
+            _ => CheckRead(call),
         };
-        if (isKnown) tally.AddJudged(call);
+        if (isKnown) tally.AddChecked(call);
         else tally.Add(Tally.Unjudged, "answers");
     }
 
     /// <summary>Checks a read, or a write that reports that it changed nothing.</summary>
-    private bool JudgeRead(Call call)
+    private bool CheckRead(Call call)
     {
         long revision = call.Response.Revision;
         if (call.Response.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments) return false;
@@ -154,7 +154,7 @@ internal sealed class StoreJudge(History history, Tally tally)
     }
 
     /// <summary>Checks a response that does not identify the state it shows, so any state during the call is acceptable.</summary>
-    private bool JudgeWithoutRevision(Call call, long ceiling, Func<Model, string> read)
+    private bool CheckWithoutRevision(Call call, long ceiling, Func<Model, string> read)
     {
         if (_timeline.Between(call.Floor, ceiling) is not { } moments) return false;
         IEnumerable<string> responses = moments.Select(moment => read(moment.State)).Distinct();
@@ -162,7 +162,7 @@ internal sealed class StoreJudge(History history, Tally tally)
         throw new WrongResponseException("a read is stale or wrong", call, string.Join(" or ", responses), call.Response.Text);
     }
 
-    private bool JudgeBatch(Call call)
+    private bool CheckBatch(Call call)
     {
         (KeyRange keys, KeyWatchOptions options, long after) = call.Watch;
         if (_timeline.Between(after, call.Response.Revision) is not { } moments) return false;

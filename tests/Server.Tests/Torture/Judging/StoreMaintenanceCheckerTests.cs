@@ -8,7 +8,7 @@ public sealed class StoreMaintenanceCheckerTests
     private static readonly CallResponse Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
 
     [Fact]
-    public void Only_a_linearizable_range_has_to_be_current() => Judge("a read is stale", (script, isDoctored) =>
+    public void Only_a_linearizable_range_has_to_be_current() => Check("a read is stale", (script, isDoctored) =>
     {
         Row old = script.Put("a", 2);
         script.Put("a", 5, old);
@@ -16,36 +16,36 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_get_shows_no_value_that_was_replaced_before_it_began() => Judge("a read is stale or wrong", (script, isDoctored) =>
+    public void A_get_shows_no_value_that_was_replaced_before_it_began() => Check("a read is stale or wrong", (script, isDoctored) =>
     {
         Row old = script.Put("a", 2), newer = script.Put("a", 5, old), read = isDoctored ? old : newer;
         script.Call(CallKind.Get, new(Outcome.Done, $"then[read [{read}]]", read.Revision), Txn.Do(Txn.Get("a")));
     });
 
     [Fact]
-    public void An_old_revision_shows_the_state_of_its_time() => Judge("a read has a wrong answer", (script, isDoctored) =>
+    public void An_old_revision_shows_the_state_of_its_time() => Check("a read has a wrong answer", (script, isDoctored) =>
     {
         Row a = script.Put("a", 2), b = script.Put("b", 5);
         script.Read(CallKind.PastRange, 4, isDoctored ? [a, b] : [a]);
     });
 
     [Fact]
-    public void A_read_does_not_see_a_write_that_began_after_it() => Judge("an answer is from the future", (script, isDoctored) =>
+    public void A_read_does_not_see_a_write_that_began_after_it() => Check("an answer is from the future", (script, isDoctored) =>
     {
         script.Read(CallKind.EventualRange, isDoctored ? 5 : 4);
         script.Put("a", 5);
     });
 
     [Fact]
-    public void An_acknowledged_write_is_in_the_store() => Judge("an acknowledged write is lost", (script, isDoctored) =>
+    public void An_acknowledged_write_is_in_the_store() => Check("an acknowledged write is lost", (script, isDoctored) =>
         script.SendPut("a", 2, isDoctored ? Outcome.Done : Outcome.Unknown));
 
     [Fact]
-    public void A_rejected_write_is_never_applied() => Judge("no call explains a revision", (script, isDoctored) =>
+    public void A_rejected_write_is_never_applied() => Check("no call explains a revision", (script, isDoctored) =>
         script.See(script.SendPut("a", 2, isDoctored ? Outcome.Refused : Outcome.Unknown)));
 
     [Fact]
-    public void A_write_with_an_unknown_outcome_may_be_applied_late_but_only_once() => Judge("no call explains a revision", (script, isDoctored) =>
+    public void A_write_with_an_unknown_outcome_may_be_applied_late_but_only_once() => Check("no call explains a revision", (script, isDoctored) =>
     {
         Row late = script.SendPut("a", 5, Outcome.Unknown);
         script.Put("b", 3);
@@ -54,7 +54,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void An_unknown_delete_explains_one_deletion() => Judge("no call explains a revision", (script, isDoctored) =>
+    public void An_unknown_delete_explains_one_deletion() => Check("no call explains a revision", (script, isDoctored) =>
     {
         script.Call(CallKind.Delete, new(Outcome.Unknown, "an error"), Txn.Do(Txn.Delete("a")));
         script.Put("a", 2);
@@ -64,14 +64,14 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_write_is_ordered_after_the_responses_that_preceded_it() => Judge("a write is ordered too early", (script, isDoctored) =>
+    public void A_write_is_ordered_after_the_responses_that_preceded_it() => Check("a write is ordered too early", (script, isDoctored) =>
     {
         script.Read(CallKind.Range, 5);
         script.Put("a", isDoctored ? 5 : 6);
     });
 
     [Fact]
-    public void A_transaction_takes_the_branch_of_its_conditions() => Judge("a write has a wrong answer", (script, isDoctored) =>
+    public void A_transaction_takes_the_branch_of_its_conditions() => Check("a write has a wrong answer", (script, isDoctored) =>
     {
         Row a = script.Put("a", 2), written = new(isDoctored ? "else" : "then", script.NextValue, 3, 3, 1, 0);
         Txn request = Txn.If(Txn.Value("a").Is(a.Value)).Then(Txn.Put("then", written.Value)).Else(Txn.Put("else", written.Value));
@@ -80,7 +80,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_transaction_has_all_its_effects() => Judge("a write has wrong events", (script, isDoctored) =>
+    public void A_transaction_has_all_its_effects() => Check("a write has wrong events", (script, isDoctored) =>
     {
         script.Put("a", 2);
         Row written = new("b", script.NextValue, 3, 3, 1, 0);
@@ -91,7 +91,7 @@ public sealed class StoreMaintenanceCheckerTests
     [Theory]
     [InlineData(2)]
     [InlineData(5)]
-    public void A_watch_neither_misses_nor_repeats_an_event(long wrongAfter) => Judge("a watch has wrong events", (script, isDoctored) =>
+    public void A_watch_neither_misses_nor_repeats_an_event(long wrongAfter) => Check("a watch has wrong events", (script, isDoctored) =>
     {
         script.Put("a", 3);
         Row b = script.Put("b", 5);
@@ -99,7 +99,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_lease_lasts_for_its_TTL_after_a_renewal() => Judge("a lease has ended early", (script, isDoctored) =>
+    public void A_lease_lasts_for_its_TTL_after_a_renewal() => Check("a lease has ended early", (script, isDoctored) =>
     {
         GrantWithKeys(script, "a");
         script.Wait(1);
@@ -109,7 +109,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_lease_ends_with_all_its_keys() => Judge("a lease leaves keys behind", (script, isDoctored) =>
+    public void A_lease_ends_with_all_its_keys() => Check("a lease leaves keys behind", (script, isDoctored) =>
     {
         GrantWithKeys(script, "a", "b");
         script.Wait(2);
@@ -117,7 +117,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_revoked_lease_has_no_keys() => Judge("a key outlives its lease", (script, isDoctored) =>
+    public void A_revoked_lease_has_no_keys() => Check("a key outlives its lease", (script, isDoctored) =>
     {
         GrantWithKeys(script, "a");
         script.Call(CallKind.Revoke, Done, lease: Lease);
@@ -125,7 +125,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_lease_that_has_ended_is_not_renewed() => Judge("a lease has returned", (script, isDoctored) =>
+    public void A_lease_that_has_ended_is_not_renewed() => Check("a lease has returned", (script, isDoctored) =>
     {
         GrantWithKeys(script);
         script.Call(CallKind.Revoke, Done, lease: Lease);
@@ -133,7 +133,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void Every_lease_ends_before_the_run_does() => Judge("a lease never ends", (script, isDoctored) =>
+    public void Every_lease_ends_before_the_run_does() => Check("a lease never ends", (script, isDoctored) =>
     {
         GrantWithKeys(script, "a");
         script.Wait(2);
@@ -141,7 +141,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void After_a_gap_the_checker_continues_from_the_keys_that_were_read() => Judge("a read has a wrong answer", (script, isDoctored) =>
+    public void After_a_gap_the_checker_continues_from_the_keys_that_were_read() => Check("a read has a wrong answer", (script, isDoctored) =>
     {
         Row unseen = script.SendPut("a", 3, Outcome.Done);
         script.Read(CallKind.Range, 3, unseen);
@@ -151,7 +151,7 @@ public sealed class StoreMaintenanceCheckerTests
     });
 
     [Fact]
-    public void A_put_that_is_lost_in_a_gap_is_detected() => Judge("an acknowledged write is lost", (script, isDoctored) =>
+    public void A_put_that_is_lost_in_a_gap_is_detected() => Check("an acknowledged write is lost", (script, isDoctored) =>
     {
         Row old = script.Put("a", 2), written = script.SendPut("a", 3, Outcome.Done, old);
         script.SeeAfterGap(4, isDoctored ? old : written);
@@ -163,9 +163,9 @@ public sealed class StoreMaintenanceCheckerTests
         foreach ((int i, string key) in keys.Index()) script.Put(key, 2 + i, lease: Lease);
     }
 
-    private static void Judge(string verdict, Action<Script, bool> play)
+    private static void Check(string result, Action<Script, bool> play)
     {
-        Assert.Null(Script.VerdictOnStore(script => play(script, false)));
-        Assert.Equal(verdict, Script.VerdictOnStore(script => play(script, true)));
+        Assert.Null(Script.StoreViolationOf(script => play(script, false)));
+        Assert.Equal(result, Script.StoreViolationOf(script => play(script, true)));
     }
 }

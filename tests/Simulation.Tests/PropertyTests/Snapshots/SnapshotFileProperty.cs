@@ -58,7 +58,7 @@ internal sealed class SnapshotFileProperty
         LongEnd,
     }
 
-    private enum Verdict
+    private enum LoadOutcome
     {
         Loaded,
         Damaged,
@@ -72,8 +72,8 @@ internal sealed class SnapshotFileProperty
             var test = new SnapshotFileProperty(new DeterministicRandom(random.NextUInt64()));
             test.Write();
             byte[] bytes = test.Spoil();
-            VerifierModel.Judge(bytes, ref test._random);
-            test.Judge(bytes);
+            VerifierModel.Check(bytes, ref test._random);
+            test.Check(bytes);
         }
     }
 
@@ -135,23 +135,23 @@ internal sealed class SnapshotFileProperty
         return _random.Chance(0.1) ? [.. bytes, .. _random.Filled(_random.Between(1, 30))] : bytes;
     }
 
-    private Verdict Due(int length)
+    private LoadOutcome Due(int length)
     {
         bool needsProof = false;
         for (int i = 0; i < _parts.Count; i++)
         {
             Part part = _parts[i];
             bool isGuessed = part.Flips == 1 && part.IsLong;
-            if (_image.Ends[i] > length || part.Flips > 1 || part.IsMalformed || (isGuessed && !part.IsProvedByDigest)) return Verdict.Damaged;
+            if (_image.Ends[i] > length || part.Flips > 1 || part.IsMalformed || (isGuessed && !part.IsProvedByDigest)) return LoadOutcome.Damaged;
             needsProof |= isGuessed;
-            if (part.IsRejected) return needsProof ? Verdict.Damaged : Verdict.OfOtherVersion;
-            if (part.IsDigest && needsProof && _machine.DigestOf() == 0) return Verdict.Damaged;
+            if (part.IsRejected) return needsProof ? LoadOutcome.Damaged : LoadOutcome.OfOtherVersion;
+            if (part.IsDigest && needsProof && _machine.DigestOf() == 0) return LoadOutcome.Damaged;
         }
 
-        return _flaw == Flaw.OtherPosition ? Verdict.Damaged : Verdict.Loaded;
+        return _flaw == Flaw.OtherPosition ? LoadOutcome.Damaged : LoadOutcome.Loaded;
     }
 
-    private void Judge(byte[] bytes)
+    private void Check(byte[] bytes)
     {
         string name = SnapshotImage.NameOf(_last, ".snap");
         var syncs = new SyncCounter();
@@ -167,28 +167,28 @@ internal sealed class SnapshotFileProperty
             Promise.Same(step.Damage.Length > 0, isFlawed, "whether the scrub finds a flaw");
         }
 
-        Verdict verdict = Load(files, found);
-        Promise.Same(verdict, Due(bytes.Length), "what a start makes of a snapshot");
-        int repairs = verdict == Verdict.Loaded ? flips : 0;
+        LoadOutcome result = Load(files, found);
+        Promise.Same(result, Due(bytes.Length), "what a start makes of a snapshot");
+        int repairs = result == LoadOutcome.Loaded ? flips : 0;
         Promise.Same((files.Repairs, syncs.Count), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
-        Promise.Holds(disk.Peek(name).AsSpan().StartsWith(verdict == Verdict.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
+        Promise.Holds(disk.Peek(name).AsSpan().StartsWith(result == LoadOutcome.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
     }
 
-    private Verdict Load(SnapshotFiles files, SnapshotId found)
+    private LoadOutcome Load(SnapshotFiles files, SnapshotId found)
     {
         using SnapshotRestore restore = _machine.BeginSnapshot();
         try
         {
             Promise.Same((files.Load(found, restore).Checksum, restore.StateDigest), (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
-            return Verdict.Loaded;
+            return LoadOutcome.Loaded;
         }
         catch (StorageDamagedException)
         {
-            return Verdict.Damaged;
+            return LoadOutcome.Damaged;
         }
         catch (InvalidDataException)
         {
-            return Verdict.OfOtherVersion;
+            return LoadOutcome.OfOtherVersion;
         }
     }
 

@@ -10,7 +10,7 @@ internal static class VerifierModel
 {
     private const string OtherVersion = "another version";
 
-    public static void Judge(byte[] bytes, ref DeterministicRandom random)
+    public static void Check(byte[] bytes, ref DeterministicRandom random)
     {
         List<SnapshotChunkFound> chunks = [];
         List<SnapshotChunkFound> told = [];

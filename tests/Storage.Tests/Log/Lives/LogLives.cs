@@ -187,7 +187,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
         for (long index = read.Log.FirstIndex; index <= read.Log.LastIndex; index++) positions.Add(read.Log[index].Position);
         CheckOrder(positions);
         _snapshot = read.Snapshot.Last;
-        if (found.Recovery == RecoveryReason.None) JudgeWhole(positions, read.Log.LastIndex);
+        if (found.Recovery == RecoveryReason.None) CheckIntact(positions, read.Log.LastIndex);
         TakeOver(found, read.Log.Base, positions);
 
         // A node does the same in its first pass.
@@ -204,7 +204,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
     }
 
     /// <summary>Checks the entries of a log that reports that nothing is missing.</summary>
-    private void JudgeWhole(List<LogPosition> found, long last)
+    private void CheckIntact(List<LogPosition> found, long last)
     {
         Assert.True(last >= _acknowledgedThrough, $"entries up to {_acknowledgedThrough} were acknowledged, and the log ends with {last} (Y1)");
         foreach (LogPosition entry in _acknowledged)

@@ -80,10 +80,10 @@ internal sealed class DirectoryPartsProperty : IDisposable
     public static void Run(DeterministicRandom random)
     {
         using var test = new DirectoryPartsProperty(random);
-        if (test._random.Chance(0.3)) test.JudgeBackup();
-        else test.JudgeOpening();
-        if (test._random.Chance(0.1)) test.JudgeOptions();
-        if (test._random.Chance(0.2)) test.JudgeWordsBesideLog();
+        if (test._random.Chance(0.3)) test.CheckBackup();
+        else test.CheckOpening();
+        if (test._random.Chance(0.1)) test.CheckOptions();
+        if (test._random.Chance(0.2)) test.CheckBackupWarnings();
     }
 
     public void Dispose() => _disk.Dispose();
@@ -148,7 +148,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         for (int at = 20; _segment == SegmentFate.Spoilt && at < 30; at += 5) _disk.FlipBit(Segment, last + at, 0);
     }
 
-    private void JudgeOpening()
+    private void CheckOpening()
     {
         Prepare(first: 1);
         bool hasSegment = _segment != SegmentFate.Gone, isOwned = hasSegment || _copy is not (CopyFate.Gone or CopyFate.Unreadable);
@@ -166,7 +166,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         if (!hasSegment && ErrorOf(() => LogInspection.Read(_disk)) is not FileNotFoundException) throw Broken("is inspected as if it had a log");
         if (_segment == SegmentFate.BetweenNames && ErrorOf(() => LogInspection.Read(_disk)) is null or FileNotFoundException)
             throw Broken("is inspected as if that segment were gone");
-        if (_segment is SegmentFate.Whole or SegmentFate.Spoilt) JudgeInspection();
+        if (_segment is SegmentFate.Whole or SegmentFate.Spoilt) CheckInspection();
         var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = new((ulong)(_random.Next(2) * 7) + (_random.Chance(0.2) ? 1u : 0)) };
         options = options with { IsForReading = _random.Chance(0.3), LifeKnown = (uint)_random.Next(2) };
         bool isMissed = !hasSegment && options is { LifeKnown: > 0, IsForReading: false };
@@ -184,7 +184,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         if (_copy == CopyFate.LaterTerm && (found.HardState.Term != 2 || !HasRecordOfLaterTerm())) throw Broken("does not take the later term into its log");
     }
 
-    private void JudgeInspection()
+    private void CheckInspection()
     {
         LogInspection found = LogInspection.Read(_disk);
         bool isCorrupted = IsRejected(isForReading: false) || _copy == CopyFate.Unreadable || (_segment == SegmentFate.Spoilt && _copy == CopyFate.Whole);
@@ -215,7 +215,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     }
 
     /// <summary>Restores the directory from a backup, adds a log, removes or corrupts parts, and backs it up again.</summary>
-    private void JudgeBackup()
+    private void CheckBackup()
     {
         using var source = new SimulatedDisk();
         WriteLog(source, Owner, default, 1, SnapshotEntries, EntryKind.Noop);
@@ -240,7 +240,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     /// <summary>
     /// The backup of a complete log warns if the identity file is foreign or has a later incarnation, or if the machine has a failed-sync marker.
     /// </summary>
-    private void JudgeWordsBesideLog()
+    private void CheckBackupWarnings()
     {
         using var disk = new SimulatedDisk();
         (bool isOlder, bool hasNote) = (_random.Chance(0.3), _random.Chance(0.3));
@@ -268,7 +268,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
             throw new XunitException($"the backup of a directory warns \"{warning}\"; due is \"{due}\"");
     }
 
-    private void JudgeOptions()
+    private void CheckOptions()
     {
         int bytes = (_random.Chance(0.5) ? 4 << 10 : 1 << 30) + (int)_random.Between(-1, 1);
         WriteAheadLogOptions options = _random.Chance(0.5) ? new() { SegmentBytes = bytes } : new() { ZeroAheadBytes = bytes };

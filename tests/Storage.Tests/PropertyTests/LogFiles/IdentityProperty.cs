@@ -110,7 +110,7 @@ internal sealed class IdentityProperty : IDisposable
             uint starts = hasLog ? copies.Max(copy => U32(copy, StartsAt)) : 0;
             byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(drawn)];
             byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (life.InLog, life.ProtectedMs)) ?? choices[0];
-            JudgeLife(life, before, nonce, isRepaired: copies.Length == 1);
+            CheckIncarnation(life, before, nonce, isRepaired: copies.Length == 1);
         }
 
         _disk.ProcessCrash();
@@ -119,7 +119,7 @@ internal sealed class IdentityProperty : IDisposable
         _unsyncedAt = null;
     }
 
-    private void JudgeLife(DirectoryLife life, byte[] before, uint nonce, bool isRepaired)
+    private void CheckIncarnation(DirectoryLife life, byte[] before, uint nonce, bool isRepaired)
     {
         byte[] due = [.. before];
         before.AsSpan(PastAt, PastLives.Bytes - 4).CopyTo(due.AsSpan(PastAt + 4));
@@ -129,18 +129,18 @@ internal sealed class IdentityProperty : IDisposable
             new NodeIdentity(IdentityOf(due)), new Incarnation(starts, nonce), PastLives.Read(due.AsSpan(PastAt)), U32(due, InLogAt), isRepaired,
             U32(due, ProtectsAt));
         if (life != told) throw Broken($"begins {life}; it is to begin {told}");
-        JudgeDurable(due);
+        CheckDurable(due);
         for (long left = _random.Next(3); left > 0; left--)
         {
             uint protects = (uint)_random.Next(3);
             byte[] next = With(With(due, InLogAt, starts), ProtectsAt, protects);
             if (!IsDone(Call(() => DirectoryIdentity.OnLogOpened(_disk, protects)))) return;
             if (_call.Changes > 0 && next.AsSpan().SequenceEqual(due)) throw Broken("is written although nothing has changed");
-            JudgeDurable(due = next);
+            CheckDurable(due = next);
         }
     }
 
-    private void JudgeDurable(byte[] copy)
+    private void CheckDurable(byte[] copy)
     {
         using SimulatedDisk after = _disk.Copy();
         after.PowerLoss(ref _random, PowerLossPolicy.LoseEverything);

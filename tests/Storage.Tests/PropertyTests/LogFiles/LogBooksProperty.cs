@@ -12,12 +12,12 @@ internal static class LogBooksProperty
 {
     public static void Run(DeterministicRandom random)
     {
-        JudgeGaps(ref random);
-        JudgeExtent(ref random);
-        JudgeAddress(ref random);
+        CheckGaps(ref random);
+        CheckExtent(ref random);
+        CheckAddress(ref random);
     }
 
-    private static void JudgeGaps(ref DeterministicRandom random)
+    private static void CheckGaps(ref DeterministicRandom random)
     {
         var gaps = new FilledGaps();
         List<(long From, long Through)> ties = [];
@@ -60,7 +60,7 @@ internal static class LogBooksProperty
         bool IsTiedToNext(long segment) => ties.Exists(tie => tie.From <= segment && segment < tie.Through);
     }
 
-    private static void JudgeExtent(ref DeterministicRandom random)
+    private static void CheckExtent(ref DeterministicRandom random)
     {
         LogExtent extent = LogExtent.New;
         List<long> held = [];
@@ -92,7 +92,7 @@ internal static class LogBooksProperty
     }
 
     /// <summary>Checks that an address is rejected if its on-disk form cannot represent it.</summary>
-    private static void JudgeAddress(ref DeterministicRandom random)
+    private static void CheckAddress(ref DeterministicRandom random)
     {
         long segment = (random.Next(2) << 31) + random.Between(-1, 1), offset = (random.Next(2) << 32) + random.Between(-1, 1);
         bool isTaken = true;

@@ -25,8 +25,8 @@ internal static class SegmentFilesProperty
         log.Open(_ => { });
         long last = 0;
         for (int segments = dice.Between(2, 4); log.SegmentCount < segments;) Append(log, ++last, dice);
-        if (dice.Chance(0.3)) JudgeScrub(log, disk, dice);
-        else JudgeInspection(log, disk, last, dice);
+        if (dice.Chance(0.3)) CheckScrub(log, disk, dice);
+        else CheckInspection(log, disk, last, dice);
     }
 
     private static void Append(WriteAheadLog log, long index, TestDice dice)
@@ -41,7 +41,7 @@ internal static class SegmentFilesProperty
         [.. disk.Shown().Where(name => name.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
 
     /// <summary>A scrub pass reports the missing file once, continues to its end, and requests a snapshot of the entries in that file.</summary>
-    private static void JudgeScrub(WriteAheadLog log, SimulatedDisk disk, TestDice dice)
+    private static void CheckScrub(WriteAheadLog log, SimulatedDisk disk, TestDice dice)
     {
         string gone = dice.Among(SegmentsOn(disk)[..^1]);
         long highest = new DiskTruth(disk, Options.MendBytesMax).Log.FindLast(place => place.File == gone)!.Position.Index;
@@ -55,7 +55,7 @@ internal static class SegmentFilesProperty
     }
 
     /// <summary>An impossible record causes a rejection only in a needed segment, even if the record before the drop is unreadable.</summary>
-    private static void JudgeInspection(WriteAheadLog log, SimulatedDisk disk, long covered, TestDice dice)
+    private static void CheckInspection(WriteAheadLog log, SimulatedDisk disk, long covered, TestDice dice)
     {
         using SimulatedDisk before = disk.Copy();
         log.DropBefore(covered + 1);

@@ -40,8 +40,8 @@ internal sealed class VoteCopyProperty : IDisposable
     public static void Run(DeterministicRandom random)
     {
         using var test = new VoteCopyProperty(random);
-        for (int round = 0; round < 6; round++) test.JudgeReading(test.DrawFile());
-        test.JudgeWriting();
+        for (int round = 0; round < 6; round++) test.CheckReading(test.DrawFile());
+        test.CheckWriting();
     }
 
     public void Dispose()
@@ -115,7 +115,7 @@ internal sealed class VoteCopyProperty : IDisposable
         return halves;
     }
 
-    private void JudgeReading(Half?[] halves)
+    private void CheckReading(Half?[] halves)
     {
         Half?[] places = [Newer(halves[0], halves[1]), Newer(halves[2], halves[3])];
         Half?[] readable = [.. places.Select((place, slot) => place?.Version % 2 == slot ? place : null)];
@@ -137,7 +137,7 @@ internal sealed class VoteCopyProperty : IDisposable
         static Half? Newer(Half? first, Half? second) => second is null || first?.Version > second.Value.Version ? first : second;
     }
 
-    private void JudgeWriting()
+    private void CheckWriting()
     {
         // Uses a different file from the one that was read last. An earlier process may have failed to sync its name.
         DrawFile();

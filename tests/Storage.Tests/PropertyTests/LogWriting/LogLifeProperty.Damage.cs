@@ -157,7 +157,7 @@ internal sealed partial class LogLifeProperty
             if (Call(() => step = _log!.Scrub(bytesMax)) != Outcome.Done) return;
             (isAtEase, cacheDrops) = (isAtEase && IsAtEase, cacheDrops + Seen.CacheDrops);
             if (isFirst && step.Bytes > firstStepEnd) throw Broken($"is to scrub {bytesMax} bytes, and reads on behind the record that reaches them");
-            JudgeScrubStep(step);
+            CheckScrubStep(step);
         }
 
         if (cacheDrops < closed) throw Broken("scrubs a closed segment in the memory of the system, not on the device");
@@ -167,7 +167,7 @@ internal sealed partial class LogLifeProperty
 
     private bool IsTold(long segment) => _corruptedRegions.Exists(place => place.IsTold && place.Record.Segment == segment);
 
-    private void JudgeScrubStep(ScrubStep step)
+    private void CheckScrubStep(ScrubStep step)
     {
         List<CorruptedRegion> repaired = _corruptedRegions.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
         _corruptedRegions.RemoveAll(repaired.Contains);

@@ -65,7 +65,7 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <summary>Checks that a drop removes exactly the segments that nothing needs.</summary>
-    private void JudgeDrop(JournalRecord drop)
+    private void CheckDrop(JournalRecord drop)
     {
         long due = FirstToKeep(drop.Before, drop.Index, drop.Segment);
         if (drop.Term > due || (drop.Term < due && !_mayKeepMore)) throw Broken($"writes {drop}; the first segment that it needs is {due}");
@@ -73,7 +73,7 @@ internal sealed partial class LogLifeProperty
 
     /// <param name="index">The first index that is still needed.</param>
     /// <param name="isAlone">Whether the batch contains only the drop.</param>
-    private void JudgeDropped(long index, bool isAlone)
+    private void CheckDropped(long index, bool isAlone)
     {
         JournalRecord before = _journal[_before.Count - 1];
         JournalRecord? drop = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop);
@@ -82,7 +82,7 @@ internal sealed partial class LogLifeProperty
             throw Broken($"is told that entries before {index} are not needed, and writes {drop?.ToString() ?? "nothing"}");
         if (!isAlone) return;
         Vouch();
-        if (!_watch.HasRejected) JudgeSegmentFiles();
+        if (!_watch.HasRejected) CheckSegmentFiles();
         if (drop is null || !IsAtEase) return;
         if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= NoteLimit) throw Broken("closes a segment that has room for a drop");
 
@@ -94,7 +94,7 @@ internal sealed partial class LogLifeProperty
         if (isWrong) throw Broken($"errs in whether it closes the segment of {drop}, with {_watch.FreeBytes} bytes free");
     }
 
-    private void JudgeSegmentFiles()
+    private void CheckSegmentFiles()
     {
         if (_watch.CountFiles(".log") != _journal.Last.Segment - State.FirstSegment + 1 || !_disk.Exists(JournalRecord.FileOf(State.FirstSegment)))
             throw Broken($"needs the segments from {State.FirstSegment} on, and has {string.Join(", ", _disk.Shown())}");
@@ -115,7 +115,7 @@ internal sealed partial class LogLifeProperty
         if (hasWritten) _owesDrop = (_journal.Last.Role == JournalRole.Header && !hasDropped, !IsAtEase);
         if (!IsAtEase) return;
         if (isSure && hasWritten && !hasDropped) throw Broken("closes a segment early, and gives up none");
-        JudgeSegmentFiles();
+        CheckSegmentFiles();
         if (!_watch.HasStrayFile && _watch.CountFiles(".old") > 0) throw Broken("is asked for room, and keeps a segment for later use");
     }
 }

@@ -87,17 +87,17 @@ internal sealed partial class LogLifeProperty
         if (_hasLost && found.Recovery == RecoveryReason.None) throw Broken("has lost what was acknowledged, and does not say so (Y1)");
         if ((found.Recovery, State.Recovery, found.Damage.Length > 0, found.IsNew) != (reason, reason, isCorrupted, isNew))
             throw Broken($"starts with {found}; it is to be {(isNew ? "new" : "old")}, {(isCorrupted ? "damaged" : "sound")}, with recovery {reason}");
-        JudgeContent(found, entries);
-        if (copy is { } said) JudgeBeliefInCopy(found, said, before, isCorrupted, mayHaveLost);
-        JudgeStartWrites(before, corruption, isCorrupted);
+        CheckContent(found, entries);
+        if (copy is { } said) CheckTrustInCopy(found, said, before, isCorrupted, mayHaveLost);
+        CheckStartupWrites(before, corruption, isCorrupted);
         (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
         _standing = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
-        if (_before.Count > 0) JudgeCopy();
+        if (_before.Count > 0) CheckCopy();
         long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
         _tie = HasScar ? (_scar!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;
     }
 
-    private void JudgeContent(LogRecovery found, List<Entry> entries)
+    private void CheckContent(LogRecovery found, List<Entry> entries)
     {
         JournalRecord[] held = State.Entries;
         if (entries.Count != held.Length || entries.Where((entry, i) => !held[i].Holds(entry)).Any())
@@ -109,7 +109,7 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
-    private void JudgeBeliefInCopy(LogRecovery found, VoteCopy said, LogState before, bool isCorrupted, bool mayHaveLost)
+    private void CheckTrustInCopy(LogRecovery found, VoteCopy said, LogState before, bool isCorrupted, bool mayHaveLost)
     {
         long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
         bool isInMemory = said.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
@@ -118,7 +118,7 @@ internal sealed partial class LogLifeProperty
             throw Broken($"has {said}, and starts with {found}");
     }
 
-    private void JudgeStartWrites(LogState before, Corruption corruption, bool isCorrupted)
+    private void CheckStartupWrites(LogState before, Corruption corruption, bool isCorrupted)
     {
         bool isNews = (before.BootId, before.Recovery) != (State.BootId, State.Recovery);
         if (State.BootId != (_options.AcknowledgesUnsynced ? _bootId : 0)) throw Broken("does not write down how the node lives");
@@ -131,7 +131,7 @@ internal sealed partial class LogLifeProperty
         byte[] places = _disk.Peek(VoteCopy.File);
         if (Math.Max(BitConverter.ToInt64(places, 32), BitConverter.ToInt64(places, 512 + 32)) > _journal.Last.EndAddress && IsAtEase)
             throw Broken("has a place in its copy that says that it goes further than it does");
-        JudgeSegmentFiles();
+        CheckSegmentFiles();
         if (_machine.IsThere) throw Broken("has started, and leaves its note of a loss with the machine");
         if (!IsAtEase) return;
         if (_disk.Shown().Count != _watch.CountFiles(".log") + 1) throw Broken($"has started, and leaves {string.Join(", ", _disk.Shown())}");

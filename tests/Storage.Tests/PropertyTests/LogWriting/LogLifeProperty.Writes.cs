@@ -100,11 +100,11 @@ internal sealed partial class LogLifeProperty
             return outcome;
         }
 
-        int count = JudgeRecordsOf(batch);
+        int count = CheckRecordsOf(batch);
         if (leavesStanding && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyTellsCommitted())))
             throw Broken("gives up what peers could fill, or begins a recovery, and its copy does not say so durably (Y5, D11)");
-        if (batch.DropBefore is { } index) JudgeDropped(index, isAlone: count == 0);
-        else if (count > 0) JudgePrice(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
+        if (batch.DropBefore is { } index) CheckDropped(index, isAlone: count == 0);
+        else if (count > 0) CheckCost(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
         if (batch.EntryCount > 0 || batch.Recovery == RecoveryReason.None) CloseGap();
 
         // The hard-state file records the end of the recovery with the next sync.
@@ -117,7 +117,7 @@ internal sealed partial class LogLifeProperty
     private bool CopyTellsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
 
     /// <returns>The number of records in the batch, excluding its drop record.</returns>
-    private int JudgeRecordsOf(PersistBatch batch)
+    private int CheckRecordsOf(PersistBatch batch)
     {
         List<(JournalRole Role, long Index, long Term, Entry? Entry)> due = [];
         if (batch.HardState is { } vote) due.Add((JournalRole.Vote, vote.VotedFor.Value, vote.Term, null));
@@ -141,7 +141,7 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <summary>Checks that a batch without a drop starts a new segment only if it must, and otherwise costs only its write.</summary>
-    private void JudgePrice(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
+    private void CheckCost(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
     {
         JournalRecord before = _journal[_before.Count - 1], first = _journal[_before.Count];
         bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
@@ -178,12 +178,12 @@ internal sealed partial class LogLifeProperty
         if (outcome != Outcome.Done) return outcome;
         Vouch();
         if (isUnsynced && IsAtEase && _watch.HasLeftover) throw Broken("makes a part of a refused write durable (D7)");
-        JudgeCopy();
+        CheckCopy();
         return outcome;
     }
 
     /// <summary>Checks that the hard-state file matches the log after a sync (D4, D10, D11).</summary>
-    private void JudgeCopy()
+    private void CheckCopy()
     {
         if (_watch.IsCopyInDoubt || Seen.IsCopyRejected) return;
         VoteCopy said = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
@@ -204,7 +204,7 @@ internal sealed partial class LogLifeProperty
         JournalRecord? life = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Life);
         if (life is null || State.BootId != 0 || life.SyncedThrough != life.Address || (IsAtEase && _watch.IsCopyUnsynced))
             throw Broken("has finished, and does not say durably that everything before is synced");
-        JudgeCopy();
+        CheckCopy();
     }
 
     /// <summary>Writes a series of control records, which may exceed the space that a segment reserves for them.</summary>

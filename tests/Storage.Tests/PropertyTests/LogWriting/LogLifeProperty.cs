@@ -147,19 +147,19 @@ internal sealed partial class LogLifeProperty : IDisposable
         }
         catch (IOException error)
         {
-            JudgeFailure(error, mayBeRejected);
+            CheckFailure(error, mayBeRejected);
             Stop();
             return Outcome.Ended;
         }
 
         if (Seen.HasFailed) throw Broken("does not tell that its device has failed (D6)");
         if (Seen.HasUnsyncedName && IsAtEase) throw Broken("returns before its directory is synced");
-        JudgeNewRecords();
+        CheckNewRecords();
         return outcome;
     }
 
     /// <summary>A failure has a cause, is final, and leaves a loss marker if and only if acknowledged entries may be lost (D6).</summary>
-    private void JudgeFailure(IOException error, bool mayBeRejected)
+    private void CheckFailure(IOException error, bool mayBeRejected)
     {
         if (mayBeRejected ? !(Seen.HasFailed || Seen.IsCopyRejected) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
         if (mayBeRejected && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
@@ -193,7 +193,7 @@ internal sealed partial class LogLifeProperty : IDisposable
         throw Broken("can be used after it has failed or was closed (D6)");
     }
 
-    private void JudgeNewRecords()
+    private void CheckNewRecords()
     {
         for (int number = Math.Max(1, _before.Count); number < _journal.Count; number++)
         {
@@ -205,7 +205,7 @@ internal sealed partial class LogLifeProperty : IDisposable
             JournalRecord last = _journal[_before.Count - 1];
             if (record.Segment == last.Segment && last.Role != JournalRole.Header && record.End > Math.Max(_options.SegmentBytes, _before.FileBytes))
                 throw Broken($"lets a full segment grow for {record}");
-            if (record.Role == JournalRole.Drop && _watch.IsRunning) JudgeDrop(record);
+            if (record.Role == JournalRole.Drop && _watch.IsRunning) CheckDrop(record);
         }
     }
 

@@ -31,7 +31,7 @@ internal static class ForgedLogProperty
             LogPart before = read[read.IndexOf(part) - 1];
             string? rejection = part.IsHeader ? ForgeHeader(bytes, part, before, log, dice) : ForgeRecord(bytes, part, before, dice);
             part.Rewrite(bytes);
-            Judge(log, part, rejection);
+            Check(log, part, rejection);
         }
     }
 
@@ -92,7 +92,7 @@ internal static class ForgedLogProperty
         return rejection;
     }
 
-    private static void Judge(DrawnSegments log, LogPart forged, string? rejection)
+    private static void Check(DrawnSegments log, LogPart forged, string? rejection)
     {
         using var disk = new MemoryDisk();
         List<long> sequences = [.. log.PutOn(disk).Keys.Order()];

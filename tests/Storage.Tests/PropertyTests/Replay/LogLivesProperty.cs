@@ -130,9 +130,9 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
             bool isKnownBug = _wasCorrupted && entries.Count == 0 && restsOn <= _highestWritten;
             if (isMissing && restsOn > _lostSnapshot && !isKnownBug)
                 throw new XunitException($"a log rests on a snapshot that there never was: up to {restsOn}");
-            var judge = new LogStartJudge(_node, places, lost);
-            judge.JudgeTruth(found, entries, kept);
-            judge.JudgeLoss(found, entries, kept, isFirstCorruption: !_wasCorrupted);
+            var checker = new LogStartupChecker(_node, places, lost);
+            checker.CheckTruth(found, entries, kept);
+            checker.CheckLoss(found, entries, kept, isFirstCorruption: !_wasCorrupted);
         }
 
         if (isDiscarded || isMissing)

@@ -11,13 +11,13 @@ namespace DEngine.Storage.Tests.PropertyTests.Replay;
 /// <param name="node">The node, as it was at the end of its last incarnation.</param>
 /// <param name="places">The regions of the segments that are needed.</param>
 /// <param name="lost">The needed regions that are unreadable.</param>
-internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, List<DiskRegion> lost)
+internal sealed class LogStartupChecker(LoggingNode node, List<DiskRegion> places, List<DiskRegion> lost)
 {
     /// <summary>Checks that a startup reports nothing false, whatever is lost.</summary>
     /// <param name="found">The result of opening the log.</param>
     /// <param name="entries">The entries that the log returns.</param>
     /// <param name="log">The entries that the node keeps after its snapshot.</param>
-    public void JudgeTruth(LogRecovery found, List<Entry> entries, List<LogPosition> log)
+    public void CheckTruth(LogRecovery found, List<Entry> entries, List<LogPosition> log)
     {
         IReadOnlyList<Entry>[] pieces = [entries, .. found.Pieces ?? []];
         foreach (IReadOnlyList<Entry> piece in pieces)
@@ -49,7 +49,7 @@ internal sealed class LogStartJudge(LoggingNode node, List<DiskRegion> places, L
     /// <param name="entries">The entries that the log returns.</param>
     /// <param name="log">The entries that the node keeps after its snapshot.</param>
     /// <param name="isFirstCorruption">Whether no earlier startup has found corruption.</param>
-    public void JudgeLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstCorruption)
+    public void CheckLoss(LogRecovery found, List<Entry> entries, List<LogPosition> log, bool isFirstCorruption)
     {
         bool isWhole = found.Recovery == RecoveryReason.None;
         if (lost.Count == 0)

@@ -9,12 +9,12 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>Compares every result of a replay with the expected one.</summary>
-internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
+internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay)
 {
     /// <summary>Runs the replay, and checks its results.</summary>
     /// <param name="sequences">The segments that exist.</param>
     /// <param name="start">Reads the segments as a startup does, which retries without the dropped ones if they interfere.</param>
-    public void Judge(List<long> sequences, Func<LogReplay> start)
+    public void Check(List<long> sequences, Func<LogReplay> start)
     {
         string? rejection = null;
         try
@@ -28,7 +28,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
 
         // Corruption in a dropped segment may hide a truncation of its entries, or which of them follow each other.
         bool isReadAgain = expected.HasFoundCorruption && expected.FirstRead < expected.FirstNeeded;
-        if (isReadAgain) JudgeStart(start);
+        if (isReadAgain) CheckStartup(start);
         if (isReadAgain && rejection is not null) return;
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
         bool mayLackNote = expected.Corruptions.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
@@ -37,10 +37,10 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         if (due is null ? rejection is not null : rejection?.Contains(due, StringComparison.Ordinal) != true)
             throw new XunitException($"a replay refuses with '{rejection}', and not with '{due}'");
         if (due is not null) return;
-        JudgeEnd();
+        CheckEnd();
         CheckCorruption();
-        JudgeSegments();
-        if (!replay.IsCorrupted && !isNoteMissing && !expected.IsAfterCorruption && !isReadAgain) JudgeEntries(replay);
+        CheckSegments();
+        if (!replay.IsCorrupted && !isNoteMissing && !expected.IsAfterCorruption && !isReadAgain) CheckEntries(replay);
 
         // Only a control record shows that a corrupted log depends on a snapshot. The index of its first entry does not.
         long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
@@ -57,7 +57,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         if (!found.SequenceEqual(due)) Same(string.Join(", ", found), string.Join(", ", due), what);
     }
 
-    private void JudgeEnd()
+    private void CheckEnd()
     {
         Same(replay.RecordCount, expected.Believed.Count);
         Same(replay.End, LogAddress.Unpack(expected.End));
@@ -105,7 +105,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
     }
 
     /// <summary>An entry keeps its segment needed until a later segment truncates or replaces the entry.</summary>
-    private void JudgeSegments()
+    private void CheckSegments()
     {
         All(replay.Segments.Select(segment => (segment.Sequence, segment.End)), expected.Ends);
         foreach (SegmentSummary segment in replay.Segments)
@@ -123,11 +123,11 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         }
     }
 
-    private void JudgeStart(Func<LogReplay> start)
+    private void CheckStartup(Func<LogReplay> start)
     {
         try
         {
-            if (start() is { IsCorrupted: false } again && !expected.IsAfterCorruption) JudgeEntries(again);
+            if (start() is { IsCorrupted: false } again && !expected.IsAfterCorruption) CheckEntries(again);
         }
         catch (StorageDamagedException error)
         {
@@ -136,7 +136,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
     }
 
     /// <summary>Checks that a log without corruption has the same entries as its writer.</summary>
-    private void JudgeEntries(LogReplay found)
+    private void CheckEntries(LogReplay found)
     {
         WriterState state = expected.State;
         if (!LogBytes.AreSame(found.Entries, state.Entries))

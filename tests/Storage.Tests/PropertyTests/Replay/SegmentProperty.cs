@@ -27,8 +27,8 @@ internal static class SegmentProperty
             try
             {
                 List<long> sequences = [.. files.Keys.Order()];
-                new ReplayJudge(new ExpectedReplay(log.Parts, files, reach, repairBytesMax), replay)
-                    .Judge(sequences, () => ReadNeeded(disk, LogAddress.Unpack(reach), options, sequences));
+                new LogReplayChecker(new ExpectedReplay(log.Parts, files, reach, repairBytesMax), replay)
+                    .Check(sequences, () => ReadNeeded(disk, LogAddress.Unpack(reach), options, sequences));
             }
             catch (XunitException wrong)
             {

@@ -117,8 +117,8 @@ internal static class Callers
 
     /// <summary>Authorizes the caller as an administrator. The handler gets the result from <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
-    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication authentication, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
-        context.Items[typeof(Administrator)] = await authentication.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication authentication, string operation, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken) =>
+        context.Items[typeof(Administrator)] = await authentication.Access.DemandRootAsync(Of(context), operation, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
@@ -136,7 +136,7 @@ internal static class Callers
             return Task.CompletedTask;
         }
 
-        if (!goesByCertificate) return DemandRootAsync(context, authentication, path, isJudgedAgain: false, context.RequestAborted);
+        if (!goesByCertificate) return DemandRootAsync(context, authentication, path, isAuthorizedAgainByLeader: false, context.RequestAborted);
         authentication.Access.Audit.OnRejection(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
         throw new PermissionDeniedException(
             $"Permission denied: a witness stores no users, so {path} requires the client certificate of a cluster member or of the root user. "

@@ -128,7 +128,7 @@ internal static class RequestReader
         RequestFields missing = required & ~body.Given;
         if (missing != RequestFields.None)
             throw Invalid($"{NameOf(missing)} is missing; expected {Show(allowed)}");
-        Judge(body, limits);
+        Validate(body, limits);
         return body;
     }
 
@@ -317,7 +317,7 @@ internal static class RequestReader
         return written == bytes.Length ? bytes : bytes[..written];
     }
 
-    private static void Judge(RequestBody body, HttpRequestLimits limits)
+    private static void Validate(RequestBody body, HttpRequestLimits limits)
     {
         if (body.Has(RequestFields.Key))
             ValidateKey(body.Key.Length, limits);

@@ -9,11 +9,11 @@ internal static class ClusterMetrics
     /// <summary>The timeout of the status query, so that a hung event loop loses only these metrics and not the whole page.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness judge, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
+    public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness nodeReadiness, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(Patience);
         Task<EngineStatus> asked = view.GetStatusAsync(patience.Token);
-        Readiness readiness = await judge.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
+        Readiness readiness = await nodeReadiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
         KeyValuePair<string, object?> node = new("node_id", view.NodeId);
         string? version = typeof(EngineMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
         page.WriteGauges("dengine_build_info", "Always 1; the version label is the release", [(PrometheusText.Labels([node, new("version", version)]), 1)]);

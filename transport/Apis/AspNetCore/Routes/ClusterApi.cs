@@ -162,9 +162,9 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 
-    private static async Task ThrowUnlessReadyAsync(NodeReadiness judge, ClusterView view, HttpContext context)
+    private static async Task ThrowUnlessReadyAsync(NodeReadiness nodeReadiness, ClusterView view, HttpContext context)
     {
-        Readiness readiness = await judge.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
+        Readiness readiness = await nodeReadiness.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
         if (!readiness.IsReady)
             throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = view.Leader });
     }

@@ -19,9 +19,9 @@ internal sealed class RouteTable(NodeHandle node)
 
     /// <param name="path">The route's path.</param>
     /// <param name="route">The route, whose handler passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
-    /// <param name="isJudgedAgain">See <see cref="Administrator"/>.</param>
-    public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
-        Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Authentication, path, isJudgedAgain, context.RequestAborted));
+    /// <param name="isAuthorizedAgainByLeader">See <see cref="Administrator"/>.</param>
+    public void ForRoot(string path, HttpRoute route, bool isAuthorizedAgainByLeader = true) =>
+        Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Authentication, path, isAuthorizedAgainByLeader, context.RequestAborted));
 
     /// <inheritdoc cref="Callers.DemandRecoveryAdminAsync"/>
     public void ForRecoveryAdmin(string path, HttpRoute route) =>

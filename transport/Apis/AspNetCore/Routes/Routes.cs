@@ -47,11 +47,11 @@ internal static class Routes
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
-        routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isJudgedAgain: false);
-        routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
+        routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isAuthorizedAgainByLeader: false);
+        routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isAuthorizedAgainByLeader: false);
         routes.ForRoot("/transfer", AdminRoute(cluster.TransferAsync));
-        routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);
-        routes.ForRoot("/backup", AdminRoute(snapshots.BackUpAsync), isJudgedAgain: false);
+        routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isAuthorizedAgainByLeader: false);
+        routes.ForRoot("/backup", AdminRoute(snapshots.BackUpAsync), isAuthorizedAgainByLeader: false);
         routes.ForRecoveryAdmin("/accept-loss", AdminRoute(cluster.AcceptLossAsync));
         routes.ForRoot("/replace", AdminRoute(cluster.ReplaceAsync));
         routes.ForRoot("/upgrade", AdminRoute(cluster.UpgradeAsync));

@@ -75,6 +75,6 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
         (NodeAuthentication authentication, HttpContext http) = (node.Enter(context).Authentication, context.GetHttpContext());
         return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
             ? authentication.Access.DemandAuthenticationAsync(Callers.Of(http), method.FullName, context.CancellationToken)
-            : Callers.DemandRootAsync(http, authentication, method.FullName, isJudgedAgain: true, context.CancellationToken);
+            : Callers.DemandRootAsync(http, authentication, method.FullName, isAuthorizedAgainByLeader: true, context.CancellationToken);
     }
 }

@@ -18,7 +18,7 @@ public sealed class TimeUnavailableException(string message, DateTimeOffset? ear
 
     internal static TimeUnavailableException Of(DateTimeOffset asked, TimeResponse rejection)
     {
-        string reason = rejection.Verdict switch
+        string reason = rejection.Kind switch
         {
             TimeResultKind.Future => "that time is in the future according to the cluster's clock",
             TimeResultKind.Ambiguous => "the cluster's clock was set back, and has passed that time more than once",

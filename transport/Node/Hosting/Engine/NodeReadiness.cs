@@ -33,7 +33,7 @@ internal sealed class NodeReadiness(
     /// <summary>Whether the node is ready, apart from the application's state machines.</summary>
     public async Task<Readiness> GetStoreReadinessAsync(CancellationToken cancellationToken)
     {
-        Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
+        Readiness readiness = await CheckReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
         if (readiness.IsReady || stop.IsStopping || view.Standing != EngineStatus.MemberStanding) return readiness;
         readiness = new Readiness(null, readiness.Reason + slowDisk.Describe(context.Clock.Now));
         try
@@ -56,7 +56,7 @@ internal sealed class NodeReadiness(
         {
             while (true)
             {
-                Readiness readiness = await JudgeReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
+                Readiness readiness = await CheckReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
                 if (readiness.IsReady) return readiness.Leader;
                 if (stop.IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;
@@ -70,7 +70,7 @@ internal sealed class NodeReadiness(
         }
     }
 
-    private async Task<Readiness> JudgeReadinessAsync(TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<Readiness> CheckReadinessAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (stop.IsStopping) return new Readiness(null, NodeCondition.Stopped);

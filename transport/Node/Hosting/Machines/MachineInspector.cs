@@ -60,7 +60,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeAuthentication authen
 
         // A lagging node may not know yet that authentication was enabled.
         if (isRemote && !isCurrent && !Access.IsEnabled)
-            _ = await Access.DemandRootAsync(caller, operation, isJudgedAgain: false, cancellationToken).ConfigureAwait(false);
+            _ = await Access.DemandRootAsync(caller, operation, isAuthorizedAgainByLeader: false, cancellationToken).ConfigureAwait(false);
 
         (T? found, string[] names) = await loop.AskAsync(
             (node, now) => node.Machines!.Set.Find(name) is { } replica

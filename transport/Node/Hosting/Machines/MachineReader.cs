@@ -60,12 +60,12 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
     {
         for (TimeSpan began = context.Clock.Now; machine.CurrentAvailability.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
-            (bool mayRecover, string? problem) = await loop.AskAsync(Judge, cancellationToken).ConfigureAwait(false);
+            (bool mayRecover, string? problem) = await loop.AskAsync(CheckOutage, cancellationToken).ConfigureAwait(false);
             bool isLate = context.Services.RequestTimeout != Timeout.InfiniteTimeSpan && context.Clock.Now - began > context.Services.RequestTimeout;
             if (!mayRecover || isLate) throw new StateMachineHaltedException(problem ?? outage);
         }
 
-        (bool MayRecover, string? Problem) Judge(Node node, TimeSpan now)
+        (bool MayRecover, string? Problem) CheckOutage(Node node, TimeSpan now)
         {
             Replica replica = node.Machines!.Set.Find(machine.Name)!;
             return (node.Machines.MayRecover(replica, now), node.Machines.ProblemOf(replica));

@@ -49,7 +49,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
     /// <summary>Returns the exception that a caller gets for a rejection.</summary>
-    public static DEngineException RejectionOf(Caller caller, AccessCheckResult verdict, in StoreRequest request) => SummaryOf(request).ToAccessException(verdict, caller.ClaimedName);
+    public static DEngineException RejectionOf(Caller caller, AccessCheckResult accessResult, in StoreRequest request) => SummaryOf(request).ToAccessException(accessResult, caller.ClaimedName);
 
     /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
@@ -76,12 +76,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <summary>
     /// Authorizes a command again after the log has rejected it. This node sent it without a caller, because it did not know that one is required.
     /// </summary>
-    public async Call<CallerMark> DemandAgainAsync(Caller caller, AccessCheckResult verdict, StoreRequest request, CancellationToken cancellationToken)
+    public async Call<CallerMark> DemandAgainAsync(Caller caller, AccessCheckResult accessResult, StoreRequest request, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         CallerMark mark = MarkOf(Authorize(State, caller, request, hasCaughtUp), caller, request);
         return mark != default ? mark
-            : throw Reject(caller, MarkIfUnconfirmed(new Admission(verdict, default), caller, hasCaughtUp, hasUsers: false), request);
+            : throw Reject(caller, MarkIfUnconfirmed(new Admission(accessResult, default), caller, hasCaughtUp, hasUsers: false), request);
     }
 
     /// <summary>Requires an authenticated caller, for information that any user may see, such as the members.</summary>
@@ -91,25 +91,25 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <summary>Writes a rejection to the audit log.</summary>
     /// <returns>The exception for the caller.</returns>
-    public DEngineException Reject(Caller caller, AccessCheckResult verdict, in StoreRequest request) => Reject(caller, new Admission(verdict, default), request);
+    public DEngineException Reject(Caller caller, AccessCheckResult accessResult, in StoreRequest request) => Reject(caller, new Admission(accessResult, default), request);
 
     /// <inheritdoc cref="Reject(Caller, AccessCheckResult, in StoreRequest)"/>
     public DEngineException Reject(Caller caller, Admission admission, in StoreRequest request)
     {
         RequestSummary summary = SummaryOf(request);
         DEngineException rejection = admission.IsUnconfirmed
-            ? UnconfirmedAuth.ForCaller(admission.Verdict)
-            : summary.ToAccessException(admission.Verdict, caller.ClaimedName);
+            ? UnconfirmedAuth.ForCaller(admission.Result)
+            : summary.ToAccessException(admission.Result, caller.ClaimedName);
         audit.OnRejection(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, rejection.Code, summary.Service);
         return rejection;
     }
 
     /// <summary>Requires the root role, for backups, membership changes and all other administration that the log does not check.</summary>
     /// <exception cref="DEngineException">The caller is not authenticated or lacks the root role, or this node is lagging and cannot tell.</exception>
-    public async Task<Administrator> DemandRootAsync(Caller caller, string operation, bool isJudgedAgain, CancellationToken cancellationToken)
+    public async Task<Administrator> DemandRootAsync(Caller caller, string operation, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
-        var by = new Administrator(caller, operation, isJudgedAgain, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
-        AccessState? accessState = await DecidingAsync(by.HasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+        var by = new Administrator(caller, operation, isAuthorizedAgainByLeader, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
+        AccessState? accessState = await DecidingAsync(by.HasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
         if (RejectionOf(by, accessState) is { } rejection) throw rejection;
         if (accessState!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(accessState)?.Name, operation);
         return by;
@@ -134,13 +134,13 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// </exception>
     /// <exception cref="InvalidRequestException">Authentication is off: <see cref="ErrorCodes.AuthNotEnabled"/>.</exception>
     public async Task<Caller> LoginAsync(string name, string password, string origin, CancellationToken cancellationToken) =>
-        Caller.Of((await VerifyAsync(name, password, origin, isJudgedAgain: true, cancellationToken).ConfigureAwait(false)).User, origin);
+        Caller.Of((await VerifyAsync(name, password, origin, isAuthorizedAgainByLeader: true, cancellationToken).ConfigureAwait(false)).User, origin);
 
     /// <summary>Authenticates a user, and returns a token that is valid on every node until it expires.</summary>
     /// <inheritdoc cref="LoginAsync"/>
     public async Task<string> IssueTokenAsync(string name, string password, string origin, TimeSpan lifetime, CancellationToken cancellationToken)
     {
-        (Account user, AccessState state) = await VerifyAsync(name, password, origin, isJudgedAgain: false, cancellationToken).ConfigureAwait(false);
+        (Account user, AccessState state) = await VerifyAsync(name, password, origin, isAuthorizedAgainByLeader: false, cancellationToken).ConfigureAwait(false);
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime);
     }
 
@@ -164,7 +164,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     private static Admission MarkIfUnconfirmed(Admission admission, Caller caller, bool isCurrent, bool hasUsers)
     {
-        bool needsCredentials = caller.ClaimedName is null || (hasUsers && admission.Verdict == AccessCheckResult.Unauthenticated);
+        bool needsCredentials = caller.ClaimedName is null || (hasUsers && admission.Result == AccessCheckResult.Unauthenticated);
         return admission with { IsUnconfirmed = !admission.IsAllowed && !isCurrent && !needsCredentials };
     }
 
@@ -205,7 +205,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         Admission admission = MarkIfUnconfirmed(Admission.Of(accessState, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;
         DEngineException rejection = Reject(by.Caller, admission, request);
-        if (admission.Verdict != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return rejection;
+        if (admission.Result != AccessCheckResult.Unauthenticated || !isPresumed || by.HasCaughtUp) return rejection;
         string advice =
             $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "
             + "Nothing was done. If you have neither, stop the node and work on its data directory: `dengine recover --reset-root-password` and "
@@ -233,12 +233,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         }
     }
 
-    private async Task<AccessState?> DecidingAsync(bool hasCaughtUp, bool isJudgedAgain, CancellationToken cancellationToken)
+    private async Task<AccessState?> DecidingAsync(bool hasCaughtUp, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         if (hasCaughtUp && State is { IsEnabled: true } current) return current;
         try
         {
-            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isJudgedAgain), cancellationToken).ConfigureAwait(false);
+            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isAuthorizedAgainByLeader), cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -246,10 +246,10 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         }
     }
 
-    private async Task<(Account User, AccessState State)> VerifyAsync(string name, string password, string origin, bool isJudgedAgain, CancellationToken cancellationToken)
+    private async Task<(Account User, AccessState State)> VerifyAsync(string name, string password, string origin, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await ConfirmAsync(cancellationToken).ConfigureAwait(false);
-        AccessState state = await DecidingAsync(hasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false) ?? throw Lags();
+        AccessState state = await DecidingAsync(hasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false) ?? throw Lags();
 
         // This needs no confirmation, because it rejects nobody: clients continue without credentials, and log in when a node asks for them.
         if (!state.IsEnabled) throw NotEnabled();

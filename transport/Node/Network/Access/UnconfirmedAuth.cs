@@ -8,8 +8,8 @@ namespace DEngine.Network.Access;
 /// </summary>
 internal static class UnconfirmedAuth
 {
-    public static NotReadyException ForCaller(AccessCheckResult verdict) =>
-        Create(verdict == AccessCheckResult.Denied ? "the caller's roles do not allow the request" : "the credentials are not valid");
+    public static NotReadyException ForCaller(AccessCheckResult result) =>
+        Create(result == AccessCheckResult.Denied ? "the caller's roles do not allow the request" : "the credentials are not valid");
 
     public static NotReadyException ForPassword() => Create("the user name or password does not match");
 

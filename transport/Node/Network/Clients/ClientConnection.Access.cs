@@ -194,15 +194,15 @@ internal sealed partial class ClientConnection
         }
 
         Span<byte> reply = stackalloc byte[KeyValueReply.Size];
-        admission.Verdict.ToReply(index: 0).Write(reply);
+        admission.Result.ToReply(index: 0).Write(reply);
         RespondLocally(command, CommandStatus.Malformed, reply);
     }
 
     /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>
-    private CommandStatus OnRejectedByLog(AccessCheckResult verdict, CommandStatus status)
+    private CommandStatus OnRejectedByLog(AccessCheckResult accessResult, CommandStatus status)
     {
         _wasRejectedByLog = true;
-        _ = _service.Access.Reject(Caller, verdict, StoreRequest.Command(default));
+        _ = _service.Access.Reject(Caller, accessResult, StoreRequest.Command(default));
         return SpeaksStore ? status : CommandStatus.Malformed;
     }
 }

@@ -271,7 +271,7 @@ internal sealed partial class ClientConnection : IFlushable
         ulong id = command.Id;
         if (!_isDirty) _decidedAt = _service.Now;
         EndCommand(command, OutcomeOf(command, status, reply), _decidedAt, reply.Length);
-        if (AccessRejection.In(reply) is not AccessCheckResult.Allowed and var verdict) status = OnRejectedByLog(verdict, status);
+        if (AccessRejection.In(reply) is not AccessCheckResult.Allowed and var accessResult) status = OnRejectedByLog(accessResult, status);
         _spans?.EndWrite(id, status, leader, reply);
         reply = ForClient(status, reply);
 

@@ -103,11 +103,11 @@ internal sealed class StoreService
     /// Handles a command that was denied when it was applied. If the command had no caller, because this node did not know that authentication is enabled, it
     /// is submitted again with its caller.
     /// </summary>
-    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessCheckResult verdict, ReplyForm<T> form, CancellationToken cancellationToken)
+    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessCheckResult result, ReplyForm<T> form, CancellationToken cancellationToken)
     {
-        if (CallerMark.IsIn(command.Span)) throw Access.Reject(context.Caller, verdict, RequestOf(command));
+        if (CallerMark.IsIn(command.Span)) throw Access.Reject(context.Caller, result, RequestOf(command));
         if (context.Caller == Caller.Trusted) return await Submit(context, CallerMark.Trusted, command, form, cancellationToken).ConfigureAwait(false);
-        CallerMark mark = await Access.DemandAgainAsync(context.Caller, verdict, RequestOf(command), cancellationToken).ConfigureAwait(false);
+        CallerMark mark = await Access.DemandAgainAsync(context.Caller, result, RequestOf(command), cancellationToken).ConfigureAwait(false);
         return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
     }
 
@@ -232,7 +232,7 @@ internal sealed class StoreService
         Admission admission = Access.State is { IsEnabled: true } accessState ? Admission.Of(accessState, read.Caller, read.Request, result.Response) : default;
         AfterRead next = admission.After(result.Response, read.Consistency);
         if (next == AfterRead.ReadAgain && read.Request.StaysLocal && result.Response!.Status == StoreStatus.FutureRevision) return ReadStatus.Ready;
-        if (next != AfterRead.ReadAgain) return next == AfterRead.Respond ? ReadStatus.Ready : Reject(read, admission.Verdict);
+        if (next != AfterRead.ReadAgain) return next == AfterRead.Respond ? ReadStatus.Ready : Reject(read, admission.Result);
         read.Consistency = ReadConsistency.Linearizable;
         Confirm(read);
         return null;
@@ -277,13 +277,13 @@ internal sealed class StoreService
         Admission admission = await Access.AdmitAsync(read.Caller, read.Request, CancellationToken.None).ConfigureAwait(false);
         if (admission.IsAllowed) Confirm(read);
         else if (admission.IsUnconfirmed) read.OnUnconfirmed(Access.Reject(read.Caller, admission, read.Request));
-        else read.OnDecided(Reject(read, admission.Verdict));
+        else read.OnDecided(Reject(read, admission.Result));
         return admission.IsAllowed;
     }
 
-    private ReadStatus Reject(IPendingRead read, AccessCheckResult verdict)
+    private ReadStatus Reject(IPendingRead read, AccessCheckResult result)
     {
-        _ = Access.Reject(read.Caller, verdict, read.Request);
-        return verdict == AccessCheckResult.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
+        _ = Access.Reject(read.Caller, result, read.Request);
+        return result == AccessCheckResult.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
     }
 }

@@ -100,7 +100,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
                 // This only requests a certificate, because peers and clients cannot be distinguished yet.
                 ClientCertificateRequired = true,
                 CertificateChainPolicy = set.CreatePolicy(),
-                RemoteCertificateValidationCallback = Judge,
+                RemoteCertificateValidationCallback = ValidateCertificate,
             }, deadline).ConfigureAwait(false);
             TlsVersions.Check(stream);
         }
@@ -111,7 +111,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
 
         return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Rejection = rejection };
 
-        bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+        bool ValidateCertificate(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {
             if (shown is not X509Certificate2 certificate) return shown is null;
             string? problem = set.CheckRemoteCertificate(certificate, chain, errors, CertificateChecks.ClientUsage);

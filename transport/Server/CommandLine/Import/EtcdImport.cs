@@ -89,11 +89,11 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         }
 
         LimitsOptions defaults = new();
-        JudgeLength("key", keyBytes, defaults.MaxKeyBytes, KeyBytesMax);
-        JudgeLength("value", valueBytes, defaults.MaxValueBytes, ValueBytesMax);
+        CheckLength("key", keyBytes, defaults.MaxKeyBytes, KeyBytesMax);
+        CheckLength("value", valueBytes, defaults.MaxValueBytes, ValueBytesMax);
     }
 
-    private void JudgeLength(string what, int longest, int byDefault, int atMost)
+    private void CheckLength(string what, int longest, int byDefault, int atMost)
     {
         if (longest > atMost)
             throw new InvalidDataException($"its longest {what} has {longest} bytes, but a node accepts at most {atMost}. Delete or shorten it");

@@ -47,9 +47,9 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
                 + "This command does not run services. To check them, run a restore drill, or use MachineReplay in a test");
         }
 
-        string verdict = report.IsSound
+        string result = report.IsSound
             ? "the archive is intact"
             : $"the archive has {Count(report.Findings.Count(static finding => finding.IsFailure), "fault", "faults")}";
-        Terminal.Out.WriteLine($"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {verdict}");
+        Terminal.Out.WriteLine($"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {result}");
     }
 }
