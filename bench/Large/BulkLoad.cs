@@ -33,7 +33,7 @@ internal sealed class BulkLoad(LargeStoreClient client, WrittenKeys ledger)
             {
                 // etcd rejects a transaction that puts a key twice.
                 var keys = new HashSet<int>();
-                while (keys.Count < TransactionPuts) keys.Add(ledger.DrawKey(Randoms[writer], writer, Writers));
+                while (keys.Count < TransactionPuts) keys.Add(ledger.PickRandomKey(Randoms[writer], writer, Writers));
                 await client.PutAsync(ledger, keys, stop);
             }
         });

@@ -39,7 +39,7 @@ internal sealed class PacedLoad(LargeStoreClient client, WrittenKeys ledger, int
             TimeSpan early = TimeSpan.FromSeconds((double)put / putsPerSecond) - clock.Elapsed;
             if (early > TimeSpan.Zero) await Task.Delay(early, cancellationToken);
             TimeSpan sent = clock.Elapsed;
-            await client.PutAsync(ledger, [ledger.DrawKey(random, writer, Writers)], cancellationToken);
+            await client.PutAsync(ledger, [ledger.PickRandomKey(random, writer, Writers)], cancellationToken);
             TimeSpan took = clock.Elapsed - sent;
             lock (_gate) (_puts, _longest) = (_puts + 1, took > _longest ? took : _longest);
         }

@@ -21,7 +21,7 @@ internal sealed record WrittenKeys(int ValueBytes, int[] Acknowledged, int[] Sen
         OfKeys((int)Math.Ceiling(dataMb * 1e6 / (Records.KeyBytes + Records.LargeValueBytes)), Records.LargeValueBytes);
 
     /// <summary>Returns a random key that belongs to this writer, which is a key whose remainder modulo the number of writers is the writer's number.</summary>
-    public int DrawKey(Random random, int writer, int writers) => (random.Next((Keys - writer + writers - 1) / writers) * writers) + writer;
+    public int PickRandomKey(Random random, int writer, int writers) => (random.Next((Keys - writer + writers - 1) / writers) * writers) + writer;
 
     /// <summary>
     /// Runs <paramref name="save"/>, and returns the versions that its backup may contain: everything that was acknowledged before it, and nothing that is sent

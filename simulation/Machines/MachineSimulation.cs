@@ -115,16 +115,16 @@ public sealed class MachineSimulation
         ArgumentNullException.ThrowIfNull(workload);
         ReplicatedService<TState> empty = create();
         var codec = new ServiceCodec(empty);
-        var own = new MachineDefinition(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient };
+        var own = new MachineDefinition(create, dice => GenerateCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient };
         return new(own, applied => codec.Decode(applied.Command, applied.Reply));
 
-        byte[] DrawCall(Dice dice, IStateMachine service, List<(object, object?)> replies) =>
-            Draw(() => codec.Encode(workload(dice, new(((ReplicatedService<TState>)service).State, replies))));
+        byte[] GenerateCall(Dice dice, IStateMachine service, List<(object, object?)> replies) =>
+            Generate(() => codec.Encode(workload(dice, new(((ReplicatedService<TState>)service).State, replies))));
 
         MachineClient CreateClient()
         {
             List<(object, object?)> replies = [];
-            return new MachineClient((dice, service) => DrawCall(dice, service, replies), (command, reply) =>
+            return new MachineClient((dice, service) => GenerateCall(dice, service, replies), (command, reply) =>
             {
                 if (codec.Decode(command, reply) is { Failure: null } successful) replies.Add((successful.Command!, successful.Reply));
             });
@@ -184,7 +184,7 @@ public sealed class MachineSimulation
             IStateMachine? seen = null;
             return new MachineClient(
                 (dice, machine) => database.IsInitialized(seen = machine)
-                    ? Draw(() => database.Encode(workload(dice, new(database.StateOf(machine), replies))))
+                    ? Generate(() => database.Encode(workload(dice, new(database.StateOf(machine), replies))))
                     : database.InitialCommand,
                 (command, reply) =>
                 {
@@ -279,7 +279,7 @@ public sealed class MachineSimulation
         {
             List<(TCommand, TReply)> replies = [];
             return new MachineClient(
-                (dice, machine) => Draw(() => codec.Encode(workload(dice, new(((JsonStateMachine<TState, TCommand, TReply>)machine).State, replies)))),
+                (dice, machine) => Generate(() => codec.Encode(workload(dice, new(((JsonStateMachine<TState, TCommand, TReply>)machine).State, replies)))),
                 (command, bytes) =>
                 {
                     TReply? reply = codec.DecodeReply(bytes, out string? failure);
@@ -302,7 +302,7 @@ public sealed class MachineSimulation
         Func<TMachine> create, Func<Dice, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
         where TMachine : class, IStateMachine
     {
-        var own = new MachineDefinition(create, dice => Draw(() => workload(dice)), () =>
+        var own = new MachineDefinition(create, dice => Generate(() => workload(dice)), () =>
         {
             Action<Applied<TMachine, byte[], byte[]>>? check = model?.Invoke();
             return applied => check?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
@@ -327,10 +327,10 @@ public sealed class MachineSimulation
         where TMachine : class, IStateMachine
     {
         ArgumentNullException.ThrowIfNull(workload);
-        MachineSimulation blind = OfBytes(create, DrawForEmptyState, model);
+        MachineSimulation blind = OfBytes(create, GenerateForEmptyState, model);
         return new(blind._own with { CreateClient = CreateClient }, blind._decode);
 
-        byte[] DrawForEmptyState(Dice dice)
+        byte[] GenerateForEmptyState(Dice dice)
         {
             TMachine empty = create();
             using (empty as IDisposable) return workload(dice, new(empty, []));
@@ -340,7 +340,7 @@ public sealed class MachineSimulation
         {
             List<(byte[], byte[])> replies = [];
             return new MachineClient(
-                (dice, machine) => Draw(() => workload(dice, new((TMachine)machine, replies))),
+                (dice, machine) => Generate(() => workload(dice, new((TMachine)machine, replies))),
                 (command, reply) => replies.Add((command, reply)));
         }
     }
@@ -437,7 +437,7 @@ public sealed class MachineSimulation
         throw new SimulationFailedException(result.Run, scenario, page.ToString(), result.Run.IsFailure ? null : result.ToString());
     }
 
-    private static byte[] Draw(Func<byte[]> workload)
+    private static byte[] Generate(Func<byte[]> workload)
     {
         try
         {
@@ -482,7 +482,7 @@ public sealed class MachineSimulation
     /// </summary>
     private RunPlan PlanOf(ulong seed, MachineInstances instances)
     {
-        RunPlan plan = Swarm.Draw(seed, profile: default);
+        RunPlan plan = Swarm.Generate(seed, profile: default);
         // A leader cannot determine the size of counter updates, which are simulator-specific commands.
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };

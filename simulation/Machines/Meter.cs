@@ -30,10 +30,10 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     private int _commandsToMishap;
 
     /// <summary>The variant in which nodes are upgraded and rolled back, and the state machine has no other faults.</summary>
-    public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Check) { CreateOld = () => new Meter(1) };
+    public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Generate(dice)], () => Check) { CreateOld = () => new Meter(1) };
 
     /// <summary>The variant in which, in addition, some commands fail on every node, and individual nodes have faults of their own.</summary>
-    public static MachineDefinition Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Draw(dice)], MayFail = true };
+    public static MachineDefinition Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Generate(dice)], MayFail = true };
 
     public int Version => version;
 
@@ -73,7 +73,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
         return Capture(fails);
     }
 
-    private static byte Draw(Dice dice) => dice.Next(6) == 0 ? NewCommand : (byte)('a' + dice.Next(26));
+    private static byte Generate(Dice dice) => dice.Next(6) == 0 ? NewCommand : (byte)('a' + dice.Next(26));
 
     private static void Check(Applied<IStateMachine, byte[], byte[]> applied)
     {

@@ -151,11 +151,11 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// <summary>
     /// Generates a client's next command, or returns null for no command. A cluster below feature level 0.4 rejects service calls, so it gets few of them.
     /// </summary>
-    public byte[]? DrawCommand(int client, Dice dice)
+    public byte[]? GenerateCommand(int client, Dice dice)
     {
         bool isRejected = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
         if (isRejected && dice.Next(8) != 0) return null;
-        return ClientOf(client)?.Draw(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
+        return ClientOf(client)?.Generate(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
     }
 
     /// <summary>

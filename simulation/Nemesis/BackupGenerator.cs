@@ -15,7 +15,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     private const double Share = 0.15;
     private const int BackupsPerRun = 3;
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private long _ordinal;
     private long _faults;
     private int _leftAfterFaults;
@@ -30,7 +30,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
 
     public void Begin()
     {
-        DeterministicRandom random = _draws.Of(Concern.Backups);
+        DeterministicRandom random = _streams.Of(Concern.Backups);
         if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || CallsOutside || random.Chance(Share))) return;
         _leftAfterFaults = 2;
         ScheduleNext(ref random);
@@ -40,7 +40,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     public void AfterFault()
     {
         if (_leftAfterFaults == 0) return;
-        DeterministicRandom random = _draws.Of(Concern.Backups, 0, ++_faults);
+        DeterministicRandom random = _streams.Of(Concern.Backups, 0, ++_faults);
         if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } corrupted) return;
         _leftAfterFaults--;
         world.Perform(new BackupStep(corrupted.Position, IsOfDirectory: true));
@@ -49,7 +49,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     public void OnDue()
     {
         if (world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.Backups, ++_ordinal);
+        DeterministicRandom random = _streams.Of(Concern.Backups, ++_ordinal);
         ScheduleNext(ref random);
 
         SimulatedNode node = world.Nodes[(int)random.Next(plan.NodeCount)];

@@ -13,7 +13,7 @@ internal sealed class ClientRestartGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>Passed in place of a node when the restart was scheduled by time, and not by a moment at a node.</summary>
     private const int AnyTime = -1;
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private long _pauses;
     private long _moments;
     private long _restarts;
@@ -21,7 +21,7 @@ internal sealed class ClientRestartGenerator(RunPlan plan, SimulatedWorld world)
     public void ScheduleNext()
     {
         if (plan.Faults.ClientRestarts == 0) return;
-        DeterministicRandom random = _draws.Of(Concern.ClientRestart, 0, ++_pauses);
+        DeterministicRandom random = _streams.Of(Concern.ClientRestart, 0, ++_pauses);
         Schedule(random.Between(new TimeSpan(1), plan.Faults.Interval * 2 / plan.Faults.ClientRestarts), AnyTime);
     }
 
@@ -37,7 +37,7 @@ internal sealed class ClientRestartGenerator(RunPlan plan, SimulatedWorld world)
             _ => 0,
         };
         if (probability == 0 || world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.ClientRestart, 1, ++_moments);
+        DeterministicRandom random = _streams.Of(Concern.ClientRestart, 1, ++_moments);
         if (random.Chance(probability)) Schedule(new TimeSpan(1), node);
     }
 
@@ -46,7 +46,7 @@ internal sealed class ClientRestartGenerator(RunPlan plan, SimulatedWorld world)
     {
         if (world.IsSettled) return;
         if (node == AnyTime) ScheduleNext();
-        DeterministicRandom random = _draws.Of(Concern.ClientRestart, 2, ++_restarts);
+        DeterministicRandom random = _streams.Of(Concern.ClientRestart, 2, ++_restarts);
         SimulatedClient[] clients = [.. world.Clients.ToArray().Where(client => client is { Native: null, Latest: not null })];
         if (random.Chance(0.8)) clients = Prefer(Prefer(clients, client => client.IsBusy), client => client.AskedNode == node);
         if (clients.Length > 0) world.Perform(new RestartClientStep(clients[random.Next(clients.Length)].Index));

@@ -27,34 +27,34 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     private int? _cutOff;
     private int? _unnamed;
 
-    public void Draw(FaultKind kind, ref DeterministicRandom random)
+    public void Generate(FaultKind kind, ref DeterministicRandom random)
     {
         int node = kind == FaultKind.PowerLoss ? PickWriting(ref random) : PickNode(ref random);
         TimeSpan duration = DrawDuration(ref random);
         switch (kind)
         {
             case FaultKind.Crash:
-                world.Perform(new CrashStep(node, Unsynced.Stays, DrawDown(ref random)));
+                world.Perform(new CrashStep(node, Unsynced.Stays, DrawDowntime(ref random)));
                 break;
             case FaultKind.Stop:
-                DrawStop(PickFull(node, ref random), ref random);
+                GenerateStop(PickFull(node, ref random), ref random);
                 break;
             case FaultKind.PowerLoss:
                 // A file name whose directory sync failed may be visible now, and disappear with the power loss.
                 if (_unnamed is { } unnamed && random.Chance(0.7)) (node, _unnamed) = (unnamed, null);
-                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), DrawDowntime(ref random)));
                 break;
             case FaultKind.PowerLossOfAll:
                 // Either power returns everywhere at the same time, or the machines are switched on one after another.
                 bool isTogether = random.Chance(0.3);
                 for (int i = 0; i < plan.NodeCount; i++)
-                    world.Perform(new CrashStep(i, DrawUnsynced(i, ref random), isTogether ? duration : DrawDown(ref random)));
+                    world.Perform(new CrashStep(i, GenerateUnsynced(i, ref random), isTogether ? duration : DrawDowntime(ref random)));
                 break;
             case FaultKind.CrashInPass:
                 world.Perform(new CrashInPassStep(node, random.Between(1, 12), duration));
                 break;
             case FaultKind.Echo:
-                world.Perform(DrawEcho(node, ref random));
+                world.Perform(GenerateEcho(node, ref random));
                 break;
             case FaultKind.Transfer:
                 world.Perform(new TransferStep(node, random.Chance(0.5) ? -1 : (int)random.Next(plan.NodeCount)));
@@ -64,13 +64,13 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 if (world.CanDoWithout(_wrong ?? node)) world.Perform(new WrongEffectStep(_wrong ??= node));
                 break;
             case FaultKind.Membership:
-                if (_members.Draw(ref random) is { } change) world.Perform(change);
+                if (_members.Generate(ref random) is { } change) world.Perform(change);
                 break;
             case FaultKind.Wipe:
-                if (world.MayWipe(node)) world.Perform(new WipeStep(node, DrawDown(ref random)));
+                if (world.MayWipe(node)) world.Perform(new WipeStep(node, DrawDowntime(ref random)));
                 break;
             case FaultKind.Directory:
-                _directories.Perform(DrawDown);
+                _directories.Perform(DrawDowntime);
                 break;
             case FaultKind.GiveUp:
                 _losses.GiveUp(node, ref random);
@@ -80,14 +80,14 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.Partition or FaultKind.Isolate or FaultKind.OneLink or FaultKind.OneWay or FaultKind.PartialMesh:
             case FaultKind.Clog or FaultKind.Stall:
-                DrawOfNetwork(kind, node, duration, ref random);
+                GenerateNetworkFault(kind, node, duration, ref random);
                 break;
             case FaultKind.Pause or FaultKind.Slow or FaultKind.ClockJump or FaultKind.ClockRate:
-                DrawOfTime(kind, node, duration, ref random);
+                GenerateTimingFault(kind, node, duration, ref random);
                 break;
             case FaultKind.CrashAtDisk or FaultKind.DiskHang or FaultKind.DiskFull or FaultKind.WriteError or FaultKind.SyncError or FaultKind.BitRot:
             case FaultKind.Damage or FaultKind.CrashAtName or FaultKind.PartLoss:
-                DrawOfDisk(kind, node, duration, ref random);
+                GenerateDiskFault(kind, node, duration, ref random);
                 break;
             default:
                 throw new InvalidOperationException($"unknown fault {kind}");
@@ -97,7 +97,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>
     /// Injects a fault at a node at a critical moment. The node crashes, is isolated or is paused, or the network heals, or old messages are replayed.
     /// </summary>
-    public void DrawStrike(Moment moment, int node, ref DeterministicRandom random)
+    public void GenerateStrike(Moment moment, int node, ref DeterministicRandom random)
     {
         TimeSpan duration = DrawDuration(ref random);
         switch (moment)
@@ -108,7 +108,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Campaign when random.Chance(0.5) && !plan.Faults.SparesProcesses:
                 // A node that is asked for its vote has just restarted.
-                world.Perform(new CrashStep((int)random.Next(plan.NodeCount), Unsynced.Stays, DrawDown(ref random)));
+                world.Perform(new CrashStep((int)random.Next(plan.NodeCount), Unsynced.Stays, DrawDowntime(ref random)));
                 return;
             case Moment.HandOver when random.Chance(0.4):
                 // The node does not learn which node has taken over.
@@ -116,7 +116,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Start when random.Chance(0.5) && !plan.Faults.SparesProcesses:
                 // The node crashes again at one of its first writes.
-                DrawOfDisk(FaultKind.CrashAtDisk, node, DrawDown(ref random), ref random);
+                GenerateDiskFault(FaultKind.CrashAtDisk, node, DrawDowntime(ref random), ref random);
                 return;
             case Moment.Start when random.Chance(0.5):
                 // Replay responses to the requests of the node's previous incarnation.
@@ -125,30 +125,30 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
                 // The node's earlier entries are synced, but those that it has acknowledged since are not.
-                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
+                world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
                 return;
             case Moment.Sending when MayCorrupt(node) && random.Chance(0.7):
                 world.Perform(GenerateCorruption(node, inSnapshots: true, ref random));
                 return;
             case Moment.Lacking when random.Chance(0.8):
                 // The current leader, which may have just been notified of the loss, receives what that node had sent before it restarted.
-                world.Perform(DrawPast(world.LeaderOr(node), MessageKind.AppendAccepted, ref random));
+                world.Perform(GenerateReplay(world.LeaderOr(node), MessageKind.AppendAccepted, ref random));
                 return;
             case Moment.Recovered or Moment.Follows or Moment.Restored when random.Chance(0.7):
-                world.Perform(DrawPast(node, MessageKind.AppendRequest, ref random));
+                world.Perform(GenerateReplay(node, MessageKind.AppendRequest, ref random));
                 return;
             case Moment.Ended or Moment.Received:
-                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), DrawDowntime(ref random)));
                 return;
             case Moment.Outrun:
                 RejectWrites(node, duration, ref random);
                 return;
             case Moment.Saved:
                 bool corrupts = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
-                DrawOfDisk(corrupts ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
+                GenerateDiskFault(corrupts ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
                 return;
             case Moment.Cleaning:
-                DrawInCleaning(node, duration, ref random);
+                GenerateCleaningFault(node, duration, ref random);
                 return;
             case Moment.Halt:
             case Moment.ArchiveJob or Moment.Timer or Moment.Call when random.Chance(0.3):
@@ -159,53 +159,53 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 // The leader and the requesting node stay connected, and the other nodes continue without them.
                 int leader = world.LeaderOr(node);
                 world.Perform(new CutStep(Shapes.Between(plan.NodeCount, i => i == node || i == leader), duration));
-                world.Perform(DrawPast(leader, MessageKind.ReadIndexRequest, ref random));
+                world.Perform(GenerateReplay(leader, MessageKind.ReadIndexRequest, ref random));
                 return;
             case Moment.Elected:
-                if (_members.Draw(node, ref random) is { } asked) world.Perform(asked);
+                if (_members.Generate(node, ref random) is { } asked) world.Perform(asked);
                 return;
-            case Moment.Change when _members.DrawStrike(node, duration, ref random) is { } strike:
+            case Moment.Change when _members.GenerateStrike(node, duration, ref random) is { } strike:
                 world.Perform(strike);
                 return;
             default:
-                if (moment is Moment.ClientGivesUp or Moment.ClientRestarts) DrawBehindClient(node, duration, ref random);
-                else DrawStrike(node, duration, ref random);
+                if (moment is Moment.ClientGivesUp or Moment.ClientRestarts) GenerateAbandonedRequestFault(node, duration, ref random);
+                else GenerateStrike(node, duration, ref random);
                 return;
         }
     }
 
     /// <summary>Injects a fault during a page cleaning, when the old pages are still needed and the new one is not durable yet.</summary>
-    private void DrawInCleaning(int node, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateCleaningFault(int node, TimeSpan duration, ref DeterministicRandom random)
     {
         ReadOnlySpan<FaultKind> kinds = [FaultKind.CrashAtName, FaultKind.CrashAtDisk, FaultKind.DiskFull, FaultKind.SyncError];
-        if (random.Chance(0.3)) world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
+        if (random.Chance(0.3)) world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), DrawDowntime(ref random)));
         else if (MayCorrupt(node) && random.Chance(0.3)) world.Perform(GenerateCorruption(node, inSnapshots: false, ref random));
-        else DrawOfDisk(kinds[(int)random.Next(kinds.Length)], node, duration, ref random);
+        else GenerateDiskFault(kinds[(int)random.Next(kinds.Length)], node, duration, ref random);
     }
 
     /// <summary>
     /// Injects a fault that affects a request which a client has abandoned. The request is at the node that the client asked or at the leader, or a copy of it
     /// arrives only now.
     /// </summary>
-    private void DrawBehindClient(int asked, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateAbandonedRequestFault(int asked, TimeSpan duration, ref DeterministicRandom random)
     {
         int leader = world.LeaderOr(asked);
-        if (random.Chance(0.2)) world.Perform(DrawPast(leader, MessageKind.ForwardedCommand, ref random));
-        else DrawStrike(random.Chance(0.5) ? leader : asked, duration, ref random);
+        if (random.Chance(0.2)) world.Perform(GenerateReplay(leader, MessageKind.ForwardedCommand, ref random));
+        else GenerateStrike(random.Chance(0.5) ? leader : asked, duration, ref random);
     }
 
-    private void DrawStrike(int node, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateStrike(int node, TimeSpan duration, ref DeterministicRandom random)
     {
         switch (plan.Faults.SparesProcesses ? random.Between(4, 9) : random.Next(14))
         {
             case 0:
-                world.Perform(new CrashStep(node, Unsynced.Stays, DrawDown(ref random)));
+                world.Perform(new CrashStep(node, Unsynced.Stays, DrawDowntime(ref random)));
                 break;
             case 1:
-                world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
+                world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), DrawDowntime(ref random)));
                 break;
             case 2:
-                Draw(FaultKind.PowerLossOfAll, ref random);
+                Generate(FaultKind.PowerLossOfAll, ref random);
                 break;
             case 3:
                 world.Perform(new CrashInPassStep(node, random.Between(1, 6), duration));
@@ -214,17 +214,17 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 world.Perform(new PauseStep(node, duration));
                 break;
             case 7 or 11:
-                Draw(FaultKind.Stall, ref random);
+                Generate(FaultKind.Stall, ref random);
                 break;
             case 8:
                 // The cut links are restored at this very moment.
                 world.Perform(new HealStep());
                 break;
             case 9:
-                world.Perform(DrawEcho(node, ref random));
+                world.Perform(GenerateEcho(node, ref random));
                 break;
             case 10:
-                DrawOfDisk(FaultKind.CrashAtDisk, node, duration, ref random);
+                GenerateDiskFault(FaultKind.CrashAtDisk, node, duration, ref random);
                 break;
             case 5 or 6:
                 world.Perform(new CutStep(Shapes.Isolate(plan.NodeCount, node, bridge: (int)random.Next(plan.NodeCount)), duration));
@@ -235,7 +235,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    public EchoStep DrawEcho(int node, ref DeterministicRandom random)
+    public EchoStep GenerateEcho(int node, ref DeterministicRandom random)
     {
         // TimeoutNow is rare, and it is the one message that overrides all others.
         if (plan.Faults.WeightOf(FaultKind.Transfer) > 0 && random.Chance(0.25))
@@ -253,22 +253,22 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>
     /// Returns a step that replays all retained messages of one kind, usually <paramref name="favourite"/>, or all retained messages of any kind.
     /// </summary>
-    public static EchoStep DrawPast(int node, MessageKind favourite, ref DeterministicRandom random)
+    public static EchoStep GenerateReplay(int node, MessageKind favourite, ref DeterministicRandom random)
     {
         if (random.Chance(0.2)) return new EchoStep(node, Echoes.FramesKept, Echoes.FramesKept);
         MessageKind kind = random.Chance(0.5) ? favourite : NetworkPlan.PeerKinds[(int)random.Next(NetworkPlan.PeerKinds.Length)];
         return new EchoStep(node, Echoes.OfKindKept, Echoes.OfKindKept, kind);
     }
 
-    private void DrawStop(int node, ref DeterministicRandom random)
+    private void GenerateStop(int node, ref DeterministicRandom random)
     {
         // Hang the disk for longer than a shutdown waits for it, so that something is still unwritten at the end.
         if (random.Chance(0.2)) world.Perform(new DiskHangStep(node, plan.Node.Raft.ElectionTimeoutMin * random.Between(7, 10), DiskPart.Log));
         _successors.BeforeStop(node);
-        world.Perform(new StopStep(node, DrawDown(ref random)));
+        world.Perform(new StopStep(node, DrawDowntime(ref random)));
     }
 
-    private void DrawOfNetwork(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateNetworkFault(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
     {
         int nodes = plan.NodeCount;
         switch (kind)
@@ -313,7 +313,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    private void DrawOfTime(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateTimingFault(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
     {
         world.Perform(kind switch
         {
@@ -324,7 +324,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         });
     }
 
-    private void DrawOfDisk(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateDiskFault(FaultKind kind, int node, TimeSpan duration, ref DeterministicRandom random)
     {
         int count = (int)random.Between(1, 8);
         switch (kind)
@@ -334,20 +334,20 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 world.Perform(new DiskFaultStep(node, crash, null, count, (int)random.Next(1 << 20), duration));
                 break;
             case FaultKind.CrashAtName:
-                world.Perform(CorruptionStepGenerator.CrashAtName(node, DrawDown(ref random), ref random));
+                world.Perform(CorruptionStepGenerator.CrashAtName(node, DrawDowntime(ref random), ref random));
                 break;
             case FaultKind.Damage:
                 _corruption.Perform(node, ref random);
                 break;
             case FaultKind.PartLoss:
                 if (!plan.Faults.RotsEverywhere) node = plan.Faults.RottingNode;
-                if (_losses.MayCorrupt(node)) _parts.Perform(node, DrawDown);
+                if (_losses.MayCorrupt(node)) _parts.Perform(node, DrawDowntime);
                 break;
             case FaultKind.DiskHang:
                 world.Perform(new DiskHangStep(node, duration, plan.Faults.HangsInParts ? (DiskPart)random.Next(3) : DiskPart.Whole));
                 break;
             case FaultKind.DiskFull:
-                DrawOfRoom(node, count, duration, ref random);
+                GenerateDiskFullFault(node, count, duration, ref random);
                 break;
             case FaultKind.WriteError:
                 world.Perform(new DiskFaultStep(node, DiskFaultKind.IoError, null, count, 0, duration));
@@ -410,7 +410,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Makes a disk full, either for a while or for one write, part of which has already been written when it is rejected.</summary>
-    private void DrawOfRoom(int node, int count, TimeSpan duration, ref DeterministicRandom random)
+    private void GenerateDiskFullFault(int node, int count, TimeSpan duration, ref DeterministicRandom random)
     {
         long room = random.Next(3) switch
         {
@@ -455,7 +455,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         };
     }
 
-    private TimeSpan DrawDown(ref DeterministicRandom random) =>
+    private TimeSpan DrawDowntime(ref DeterministicRandom random) =>
         random.Chance(plan.Faults.QuickRestarts) ? random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3) : DrawDuration(ref random);
 
     private int PickNode(ref DeterministicRandom random)
@@ -488,6 +488,6 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     /// Randomly decides what a power loss does to unsynced writes. They are torn half of the time, because a log that survives that survives the other cases
     /// too.
     /// </summary>
-    private Unsynced DrawUnsynced(int node, ref DeterministicRandom random) =>
+    private Unsynced GenerateUnsynced(int node, ref DeterministicRandom random) =>
         _losses.Survivable(node, random.Chance(0.5) ? Unsynced.Shuffled : Unsynced.Lost + (byte)random.Next(2));
 }

@@ -14,15 +14,15 @@ internal sealed class ForgeryGenerator(RunPlan plan, SimulatedWorld world)
 {
     private static readonly int Kinds = Enum.GetValues<Forgery>().Length;
 
-    private long _drawn;
+    private long _generatedCount;
     private int _liar;
 
     public void Perform()
     {
-        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Forgery, ++_drawn);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Forgery, ++_generatedCount);
 
         // A leader's messages have the most effect.
-        if (_drawn == 1 || random.Chance(0.1)) _liar = (int)random.Next(plan.NodeCount);
+        if (_generatedCount == 1 || random.Chance(0.1)) _liar = (int)random.Next(plan.NodeCount);
         if (random.Chance(0.3)) _liar = world.LeaderOr(_liar);
         for (int tries = 12; tries > 0; tries--)
         {

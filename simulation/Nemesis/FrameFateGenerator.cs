@@ -11,12 +11,12 @@ internal static class FrameFateGenerator
     /// <summary>For the message kind that is targeted by faults, the fraction of frames that are duplicated, and the fraction that are delayed.</summary>
     private const double OfHarried = 0.35;
 
-    public static FrameFate Draw(NetworkPlan plan, MessageKind? kind, ref DeterministicRandom random)
+    public static FrameFate Generate(NetworkPlan plan, MessageKind? kind, ref DeterministicRandom random)
     {
         double pick = random.NextDouble();
         bool isHarried = kind is not null && kind == plan.Harried;
         if ((pick -= plan.Loss) < 0) return new FrameFate(FateKind.Lost);
-        if ((pick -= isHarried ? OfHarried : plan.Duplicate) < 0) return new FrameFate(FateKind.Copied, DrawExtra(plan, ref random));
+        if ((pick -= isHarried ? OfHarried : plan.Duplicate) < 0) return new FrameFate(FateKind.Copied, DrawExtraDelay(plan, ref random));
         double late = isHarried && !plan.KeepsOrder ? OfHarried : plan.Late;
         if ((pick -= late) < 0) return new FrameFate(FateKind.Late, random.Between(TimeSpan.Zero, plan.LateMax));
         if (pick - plan.Corruption < 0) return new FrameFate(FateKind.Corrupted, Bit: (int)random.Next(int.MaxValue));
@@ -27,7 +27,7 @@ internal static class FrameFateGenerator
     /// Returns the delay of a duplicate. Half of the duplicates arrive soon after the original, and the others much later. Links that preserve order have no
     /// late duplicates.
     /// </summary>
-    private static TimeSpan DrawExtra(NetworkPlan plan, ref DeterministicRandom random) =>
+    private static TimeSpan DrawExtraDelay(NetworkPlan plan, ref DeterministicRandom random) =>
         random.Chance(0.5) || plan.KeepsOrder
             ? random.Between(TimeSpan.Zero, plan.DelayMax * 2)
             : random.Between(TimeSpan.Zero, plan.LateMax);

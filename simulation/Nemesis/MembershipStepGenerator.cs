@@ -14,23 +14,23 @@ namespace DEngine.Simulation.Nemesis;
 internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world)
 {
     /// <summary>Returns a membership request for the leader or a random node, or null if that node is down or there is nothing to change.</summary>
-    public Step? Draw(ref DeterministicRandom random)
+    public Step? Generate(ref DeterministicRandom random)
     {
-        if (DrawReplaced(ref random) is { } replaced) return replaced;
+        if (GenerateReplacement(ref random) is { } replaced) return replaced;
         int any = (int)random.Next(world.Nodes.Length);
         if (plan.HasAddresses && random.Chance(0.9)) return GenerateAdminRequest(any, ref random);
-        return Draw(random.Chance(0.8) ? world.LeaderOr(any) : any, ref random);
+        return Generate(random.Chance(0.8) ? world.LeaderOr(any) : any, ref random);
     }
 
     /// <summary>Returns a membership request for the given node, or null if the node is down or no sensible change was generated.</summary>
-    public MembershipStep? Draw(int asked, ref DeterministicRandom random)
+    public MembershipStep? Generate(int asked, ref DeterministicRandom random)
     {
         if (world.Nodes[asked].Node is not { } node) return null;
         Membership members = node.Raft.Membership;
         var changes = new List<MemberChange>();
         for (long count = random.Chance(0.3) ? random.Between(2, 3) : 1; count > 0; count--)
         {
-            if (DrawOne(members, asked, ref random) is { } change && !changes.Exists(other => other.Node == change.Node)) changes.Add(change);
+            if (GenerateChange(members, asked, ref random) is { } change && !changes.Exists(other => other.Node == change.Node)) changes.Add(change);
         }
 
         return changes.Count > 0 && world.IsSensible(members, changes) ? new MembershipStep(asked, changes) : null;
@@ -39,7 +39,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     /// <summary>
     /// Returns a fault for a leader that has just begun a membership change, or null to use the general faults that can affect any node at any moment.
     /// </summary>
-    public Step? DrawStrike(int leader, TimeSpan duration, ref DeterministicRandom random)
+    public Step? GenerateStrike(int leader, TimeSpan duration, ref DeterministicRandom random)
     {
         int nodes = plan.NodeCount;
         switch (random.Next(6))
@@ -52,7 +52,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
                 // The voters can communicate only with each other.
                 return new CutStep(Shapes.Between(nodes, i => members.Find(world.Nodes[i].Id) is { IsVoter: true }), duration);
             case 3:
-                return Draw((int)random.Next(nodes), ref random);
+                return Generate((int)random.Next(nodes), ref random);
             case 4:
                 return new TransferStep(leader, random.Chance(0.5) ? -1 : (int)random.Next(nodes));
             default:
@@ -67,7 +67,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     private AdminRequestStep GenerateAdminRequest(int asked, ref DeterministicRandom random)
     {
         TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
-        if (random.Chance(0.7) && Draw(world.LeaderOr(asked), ref random) is { Changes: var changes })
+        if (random.Chance(0.7) && Generate(world.LeaderOr(asked), ref random) is { Changes: var changes })
         {
             if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], patience);
             MemberChange[] ordered = [.. changes.Select(c => c.Target == MembershipTarget.Voter ? c : c with { Target = MembershipTarget.Removed })];
@@ -82,7 +82,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     /// <summary>
     /// Returns a request to replace a node whose disk was wiped, or occasionally one that needs no replacement. Some operators give up quickly.
     /// </summary>
-    private ReplaceStep? DrawReplaced(ref DeterministicRandom random)
+    private ReplaceStep? GenerateReplacement(ref DeterministicRandom random)
     {
         int? position = null;
         foreach (SimulatedNode node in world.Nodes)
@@ -99,7 +99,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
         return new ReplaceStep(replaced, random.Between(plan.Node.Raft.HeartbeatInterval, patience));
     }
 
-    private MemberChange? DrawOne(Membership members, int asked, ref DeterministicRandom random)
+    private MemberChange? GenerateChange(Membership members, int asked, ref DeterministicRandom random)
     {
         // The node that is asked may itself be the one to be removed.
         int position = random.Chance(0.2) ? asked : (int)random.Next(world.Nodes.Length);

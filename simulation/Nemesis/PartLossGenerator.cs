@@ -13,15 +13,15 @@ internal sealed class PartLossGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>The approximate number of disk writes in a startup that finds something missing.</summary>
     private const int WritesOfOpening = 40;
 
-    private long _drawn;
+    private long _generatedCount;
 
     /// <summary>Returns a random duration for which the process is down.</summary>
-    public delegate TimeSpan DownDraw(ref DeterministicRandom random);
+    public delegate TimeSpan DowntimeGenerator(ref DeterministicRandom random);
 
     /// <summary>Makes a node lose part of its directory. The process that finds the part missing may crash while it handles that.</summary>
-    public void Perform(int node, DownDraw drawDown)
+    public void Perform(int node, DowntimeGenerator generateDowntime)
     {
-        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.PartLoss, ++_drawn);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.PartLoss, ++_generatedCount);
         (DirectoryPart part, int bytes) = random.Next(32) switch
         {
             < 7 => (DirectoryPart.NewestSegment, 0),
@@ -34,13 +34,13 @@ internal sealed class PartLossGenerator(RunPlan plan, SimulatedWorld world)
             30 => (DirectoryPart.HardState, random.Chance(0.5) ? 0 : (int)random.Between(1, 1024)),
             _ => (DirectoryPart.AllSegments, 0),
         };
-        TimeSpan down = drawDown(ref random);
+        TimeSpan down = generateDowntime(ref random);
 
         // A directory that loses the last file of its log is like a wiped one.
         if (part == DirectoryPart.HardState && world.Nodes[node].IsCopyAllOfLog && !world.MayWipe(node)) return;
         world.Perform(new PartLossStep(node, part, bytes, down));
         if (!random.Chance(0.3)) return;
         DiskFaultKind crash = DiskFaultKind.CrashBefore + (byte)random.Next(3);
-        world.Perform(new DiskFaultStep(node, crash, null, (int)random.Between(1, WritesOfOpening), (int)random.Next(1 << 20), drawDown(ref random)));
+        world.Perform(new DiskFaultStep(node, crash, null, (int)random.Between(1, WritesOfOpening), (int)random.Next(1 << 20), generateDowntime(ref random)));
     }
 }

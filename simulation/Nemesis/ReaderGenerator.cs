@@ -18,7 +18,7 @@ internal sealed class ReaderGenerator
 
     private readonly RunPlan _plan;
     private readonly SimulatedWorld _world;
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly double _eventual;
     private readonly double _storms;
     private readonly TimeSpan _interval;
@@ -28,8 +28,8 @@ internal sealed class ReaderGenerator
     {
         _plan = plan;
         _world = world;
-        _draws = new RandomStreams(plan.Seed);
-        DeterministicRandom random = _draws.Of(Concern.Readers);
+        _streams = new RandomStreams(plan.Seed);
+        DeterministicRandom random = _streams.Of(Concern.Readers);
         IsOn = !random.Chance(Without) && plan.Workload.HasThreadReads;
         _interval = plan.Node.Raft.HeartbeatInterval * (0.1 + random.NextDouble());
         _eventual = plan.Clocks.IsBounded ? 0.3 * random.NextDouble() : 1;
@@ -41,14 +41,14 @@ internal sealed class ReaderGenerator
 
     public void ScheduleNext()
     {
-        DeterministicRandom random = _draws.Of(Concern.Readers, 1, ++_ordinal);
+        DeterministicRandom random = _streams.Of(Concern.Readers, 1, ++_ordinal);
         _world.Queue.FirstAfter(random.Between(new TimeSpan(1), _interval * 2), new SimulationEvent(EventKind.ThreadReads));
     }
 
     /// <summary>Generates the next read.</summary>
-    public Step Draw()
+    public Step Generate()
     {
-        DeterministicRandom random = _draws.Of(Concern.Readers, 2, _ordinal);
+        DeterministicRandom random = _streams.Of(Concern.Readers, 2, _ordinal);
         int any = (int)random.Next(_plan.NodeCount);
         int node = random.Chance(0.8) ? _world.LeaderOr(any) : any;
         if (random.Chance(_storms)) return new ReadStormStep(node, (int)random.Between(100, 500));

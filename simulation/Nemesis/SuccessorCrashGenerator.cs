@@ -13,11 +13,11 @@ namespace DEngine.Simulation.Nemesis;
 /// </summary>
 internal sealed class SuccessorCrashGenerator(RunPlan plan, SimulatedWorld world)
 {
-    private long _drawn;
+    private long _generatedCount;
 
     public void BeforeStop(int stopped)
     {
-        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Successor, ++_drawn);
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Successor, ++_generatedCount);
         if (world.Nodes[stopped].Node?.Raft.FindSuccessor() is not { IsNone: false } successor || !random.Chance(0.4)) return;
         RaftOptions raft = plan.Node.Raft;
         world.Perform(new CrashStep((int)successor.Value - 1, Unsynced.Stays, random.Between(raft.HeartbeatInterval, raft.ElectionTimeoutMax)));

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Nemesis;
 /// <summary>Generates random faults according to the seed's plan.</summary>
 internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesis
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly FaultStepGenerator _steps = new(plan, world);
     private readonly ReaderGenerator _readers = new(plan, world);
     private readonly List<Moment> _struck = [];
@@ -28,8 +28,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public FrameFate FateOf(in FrameName frame)
     {
-        DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
-        FrameFate fate = FrameFateGenerator.Draw(plan.Network, frame.Kind, ref random);
+        DeterministicRandom random = _streams.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
+        FrameFate fate = FrameFateGenerator.Generate(plan.Network, frame.Kind, ref random);
 
         // Clients and nodes communicate over intact connections, on which nothing is duplicated or corrupted.
         return frame.Kind is null && fate.Kind != FateKind.Lost ? FrameFate.Arrives : fate;
@@ -37,7 +37,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public CrashNewLeaderStep? OnNewLeader(int node, long term)
     {
-        DeterministicRandom random = _draws.Of(Concern.NewLeader, node, term);
+        DeterministicRandom random = _streams.Of(Concern.NewLeader, node, term);
         if (world.IsSettled || IsSpared || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
         if (random.Chance(0.3) && !plan.Faults.SparesProcesses)
         {
@@ -65,7 +65,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public void OnThreadReads()
     {
         if (world.IsSettled) return;
-        Step read = _readers.Draw();
+        Step read = _readers.Generate();
         _readers.ScheduleNext();
         world.Perform(read);
     }
@@ -74,7 +74,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public void OnFullStops(int node)
     {
         if (world.IsSettled || world.Nodes[node].Node is not { IsStorageFull: true }) return;
-        DeterministicRandom random = _draws.Of(Concern.Fault, 2, ++_fullStops);
+        DeterministicRandom random = _streams.Of(Concern.Fault, 2, ++_fullStops);
         world.Perform(new StopStep(node, DrawDuration(ref random)));
     }
 
@@ -82,25 +82,25 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public void OnFault()
     {
         if (world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.Fault, 1, _faults);
+        DeterministicRandom random = _streams.Of(Concern.Fault, 1, _faults);
         ScheduleNext();
         if (IsSpared) return;
-        _steps.Draw(plan.Faults.Pick(ref random), ref random);
+        _steps.Generate(plan.Faults.Pick(ref random), ref random);
         Backups.AfterFault();
-        DrawSuspicions();
+        GenerateSuspicions();
     }
 
     /// <summary>Injects a fault at a node that was elected a moment ago.</summary>
     public void OnMishap(int node, long term)
     {
         if (world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.NewLeader, node, -term);
+        DeterministicRandom random = _streams.Of(Concern.NewLeader, node, -term);
         if (plan.Faults.EchoesOfNewLeader > 0 && random.Chance(plan.Faults.EchoesOfNewLeader))
         {
             // At most one node hears from the new leader, so that the others do not correct what it believes about them.
             int bridge = (int)random.Next(plan.NodeCount);
             if (random.Chance(0.7)) world.Perform(new CutStep(Shapes.OutgoingLinks(plan.NodeCount, node, bridge), DrawDuration(ref random)));
-            world.Perform(FaultStepGenerator.DrawPast(node, MessageKind.AppendAccepted, ref random));
+            world.Perform(FaultStepGenerator.GenerateReplay(node, MessageKind.AppendAccepted, ref random));
             return;
         }
 
@@ -109,7 +109,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         {
             0 => new CrashStep(node, Unsynced.Stays, duration),
             1 => new CutStep(Shapes.Isolate(plan.NodeCount, node, bridge: (int)random.Next(plan.NodeCount)), duration),
-            2 => _steps.DrawEcho(node, ref random),
+            2 => _steps.GenerateEcho(node, ref random),
             3 => new CrashInPassStep(node, random.Between(1, 12), duration),
             _ => new CutStep(Shapes.Isolate(plan.NodeCount, node), duration),
         });
@@ -121,7 +121,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         double probability = plan.Faults.Moments[(int)moment];
         if (probability == 0 || world.IsSettled || IsSpared) return;
         long subject = ((long)moment << 8) + node;
-        DeterministicRandom random = _draws.Of(Concern.Moment, subject, ++_moments[(int)moment, node]);
+        DeterministicRandom random = _streams.Of(Concern.Moment, subject, ++_moments[(int)moment, node]);
         if (!random.Chance(probability)) return;
 
         // Wait at least one tick, because faults are injected between events. Some moments wait longer: a process that has just started has nothing in progress
@@ -137,17 +137,17 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public void OnStrike(int node, int ordinal)
     {
         if (world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.Strike, node, ordinal);
-        _steps.DrawStrike(_struck[ordinal - 1], node, ref random);
+        DeterministicRandom random = _streams.Of(Concern.Strike, node, ordinal);
+        _steps.GenerateStrike(_struck[ordinal - 1], node, ref random);
     }
 
     /// <summary>
     /// Makes followers falsely suspect their leader. This accompanies another fault, because a false suspicion can do harm only when the leader is not heard
     /// from and still holds its lease.
     /// </summary>
-    private void DrawSuspicions()
+    private void GenerateSuspicions()
     {
-        DeterministicRandom random = _draws.Of(Concern.Suspicion, 0, _faults);
+        DeterministicRandom random = _streams.Of(Concern.Suspicion, 0, _faults);
         if (!random.Chance(0.25)) return;
         for (int node = 0; node < plan.NodeCount; node++)
         {
@@ -158,7 +158,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     private void ScheduleNext()
     {
         if (plan.Faults.TotalWeight == 0) return;
-        DeterministicRandom random = _draws.Of(Concern.Fault, 0, ++_faults);
+        DeterministicRandom random = _streams.Of(Concern.Fault, 0, ++_faults);
         world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.Faults.Interval * 2), new SimulationEvent(EventKind.Fault));
     }
 

@@ -15,7 +15,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
 {
     private const int TurnsPerRun = 24;
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
 
     /// <summary>
     /// Whether the operator restarts nodes to roll out the service's new release. Faults alone rarely restart every node while clients are working, so the
@@ -35,7 +35,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     public void ScheduleNext()
     {
         if (plan.Faults.Updates == Updates.None && !_rollsOut) return;
-        DeterministicRandom random = _draws.Of(Concern.Programs, 1, ++_turns);
+        DeterministicRandom random = _streams.Of(Concern.Programs, 1, ++_turns);
         int turns = _forcesOutdatedNode && world.Members.Level < FeatureLevel.Newest ? TurnsPerRun * 10 : TurnsPerRun;
         world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / turns), new SimulationEvent(EventKind.UpdateDue));
     }
@@ -43,7 +43,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     public void OnDue()
     {
         if (world.IsSettled) return;
-        DeterministicRandom random = _draws.Of(Concern.Programs, 2, _turns);
+        DeterministicRandom random = _streams.Of(Concern.Programs, 2, _turns);
         ScheduleNext();
         if (_rollsOut) RollOut();
         if (plan.Faults.Updates == Updates.None || world.Queue.Now < _pausedUntil) return;
@@ -60,7 +60,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>Usually restarts a node that runs the old release. A node that restarts usually gets the new release.</summary>
     private void RollOut()
     {
-        DeterministicRandom random = _draws.Of(Concern.Rollout, 1, _turns);
+        DeterministicRandom random = _streams.Of(Concern.Rollout, 1, _turns);
         SimulatedNode? old = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, RunsOldCode: true, MayRunNewCode: true });
         if (old is not null && random.Chance(0.7)) Restart(old.Position, ref random);
     }

@@ -18,7 +18,7 @@ internal static class BitFlipPlan
         {
             Seed = seed,
             SafetyPhase = TimeSpan.FromMilliseconds(1800),
-            Node = plain.Node with { Snapshots = SnapshotGenerator.Draw(seed, plain.Node.Raft.ElectionTimeoutMin) },
+            Node = plain.Node with { Snapshots = SnapshotGenerator.Generate(seed, plain.Node.Raft.ElectionTimeoutMin) },
             Workload = new WorkloadPlan
             {
                 ClientCount = 4,
@@ -35,6 +35,6 @@ internal static class BitFlipPlan
             Disk = plain.Disk with { SegmentBytes = 1 << (int)random.Between(12, 16) },
             Faults = plain.Faults with { Interval = TimeSpan.MaxValue / 4 },
         };
-        return plan with { Disk = PersistenceGenerator.Draw(ScrubGenerator.Draw(plan), scale: 10).Disk };
+        return plan with { Disk = PersistenceGenerator.Generate(ScrubGenerator.Generate(plan), scale: 10).Disk };
     }
 }

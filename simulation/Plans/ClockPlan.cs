@@ -20,7 +20,7 @@ public sealed record ClockPlan
     /// <summary>Whether every clock is fast or slow by exactly <see cref="Drift"/>, the maximum.</summary>
     public bool IsAtBounds { get; init; }
 
-    internal static ClockPlan Draw(ref DeterministicRandom random) => new()
+    internal static ClockPlan Generate(ref DeterministicRandom random) => new()
     {
         Drift = random.Chance(0.7) ? random.NextDouble() * (RaftOptions.ClockDriftMax - 0.005) : 0,
         IsBounded = random.Chance(0.8),

@@ -62,7 +62,7 @@ public sealed record DiskPlan
     /// <summary>The maximum number of bytes that are read from a segment at a time.</summary>
     internal int ReadAheadBytes { get; init; } = new WriteAheadLogOptions().ReadAheadBytes;
 
-    internal static DiskPlan Draw(ref DeterministicRandom random, long scale) => new()
+    internal static DiskPlan Generate(ref DeterministicRandom random, long scale) => new()
     {
         LatencyMin = TimeSpan.FromMicroseconds(20),
         LatencyMax = TimeSpan.FromMilliseconds(scale) * (0.05 + random.NextDouble()),

@@ -136,7 +136,7 @@ public sealed record FaultPlan
     /// Generates the fault probability of each kind of moment. Moments that occur only a few times in a term get high probabilities, and moments that occur
     /// with every operation get low ones.
     /// </summary>
-    internal static ImmutableArray<double> DrawMoments(ref DeterministicRandom random)
+    internal static ImmutableArray<double> GenerateMoments(ref DeterministicRandom random)
     {
         var probabilities = new double[Enum.GetValues<Moment>().Length];
         for (int moment = 0; moment < (int)Moment.Elected; moment++)
@@ -149,7 +149,7 @@ public sealed record FaultPlan
         return [.. probabilities];
     }
 
-    internal static FaultPlan Draw(ref DeterministicRandom random, long scale, int nodes, ClockPlan clocks)
+    internal static FaultPlan Generate(ref DeterministicRandom random, long scale, int nodes, ClockPlan clocks)
     {
         var weights = new int[Enum.GetValues<FaultKind>().Length];
         for (int kind = 0; kind < (int)FaultKind.WrongEffect; kind++) weights[kind] = random.Chance(0.45) ? 0 : (int)random.Between(1, 10);

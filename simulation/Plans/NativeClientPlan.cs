@@ -24,7 +24,7 @@ public sealed record NativeClientPlan
     /// <summary>The probability that a connection is reset or goes silent some time after it was established.</summary>
     public double Breaks { get; init; }
 
-    internal static RunPlan Draw(RunPlan plan)
+    internal static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.NativeClients);
         if (random.Chance(0.35)) return plan;

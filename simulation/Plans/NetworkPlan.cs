@@ -56,7 +56,7 @@ public sealed record NetworkPlan
     /// </summary>
     internal bool HeartbeatsOvertake { get; init; }
 
-    internal static NetworkPlan Draw(ref DeterministicRandom random, long scale)
+    internal static NetworkPlan Generate(ref DeterministicRandom random, long scale)
     {
         TimeSpan max = TimeSpan.FromMilliseconds(scale) * (0.2 + (2 * random.NextDouble()));
         bool keepsOrder = random.Chance(0.3);

@@ -36,7 +36,7 @@ internal readonly record struct Profile
     /// <summary>
     /// Selects two to four features, or none. Lost volumes may be added on top, and quotas are added to half of the profiles with transactions.
     /// </summary>
-    public static Profile Draw(ulong seed)
+    public static Profile Generate(ulong seed)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Profile);
         int bits = 0;

@@ -136,7 +136,7 @@ public sealed record RunPlan
 
     /// <summary>Generates the plan for a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
-        LastingFaultGenerator.Draw(seed)
-        ?? ApplicationGenerator.DrawHost(BatchGenerator.Draw(
-            DurabilityGenerator.Draw(ApplicationGenerator.Draw(ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
+        LastingFaultGenerator.Generate(seed)
+        ?? ApplicationGenerator.GenerateHost(BatchGenerator.Generate(
+            DurabilityGenerator.Generate(ApplicationGenerator.Generate(ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed)))))))));
 }

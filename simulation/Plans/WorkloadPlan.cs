@@ -108,7 +108,7 @@ public sealed record WorkloadPlan
     /// <param name="mix">A separate stream for the operation mix, so that the mix does not change the rest of a seed's plan.</param>
     /// <param name="scale">The scale factor for all durations.</param>
     /// <param name="clocks">The clock behavior of the run.</param>
-    internal static WorkloadPlan Draw(ref DeterministicRandom random, ref DeterministicRandom mix, long scale, ClockPlan clocks)
+    internal static WorkloadPlan Generate(ref DeterministicRandom random, ref DeterministicRandom mix, long scale, ClockPlan clocks)
     {
         var plan = new WorkloadPlan
         {

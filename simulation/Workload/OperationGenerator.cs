@@ -16,7 +16,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         .. Enumerable.Repeat(StoreAction.Lease, 3), .. Enumerable.Repeat(StoreAction.Lock, 6), StoreAction.Compact,
     ];
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly TimeSkipGenerator _timeSkips = new(plan);
 
     /// <summary>
@@ -29,9 +29,9 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     private WorkloadPlan Load => plan.Workload;
 
     /// <summary>Generates the store operation (feature level 0.2) with this number, or returns null if this number is an ordinary operation.</summary>
-    public OperationStep? DrawOfStore(long number)
+    public OperationStep? GenerateStoreOperation(long number)
     {
-        DeterministicRandom random = _draws.Of(Concern.StoreAction, client, number);
+        DeterministicRandom random = _streams.Of(Concern.StoreAction, client, number);
         if (!random.Chance(Load.StoreShare)) return null;
         StoreAction action = StoreMix[random.Next(StoreMix.Length)];
         if (Load.QuotaShare > 0 && random.Chance(Load.QuotaShare)) action = StoreAction.Quota;
@@ -39,9 +39,9 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
     }
 
-    public OperationStep Draw(long number, bool isUnderFaults = false, TimeSpan now = default)
+    public OperationStep Generate(long number, bool isUnderFaults = false, TimeSpan now = default)
     {
-        DeterministicRandom random = _draws.Of(Concern.Operation, client, number);
+        DeterministicRandom random = _streams.Of(Concern.Operation, client, number);
         ClientFunction function = Load.Pick(ref random);
         string key = DrawKey(function, ref random);
         if (Load.Ebbs && isUnderFaults && function == ClientFunction.Write)
@@ -56,10 +56,10 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         bool throughNode = random.Chance(function == ClientFunction.Add && plan.Application.HostCallPercent > 0 ? 0.7 : 0.3);
         return new OperationStep(client, number, function, key)
         {
-            Value = DrawValue(function, number, ref random),
+            Value = GenerateValue(function, number, ref random),
 
             // A scenario does not list the operations after the faults, so a skip among them could not be read or replayed.
-            TimeSkip = function == ClientFunction.Add && isUnderFaults ? _timeSkips.Draw(now, ref random) : TimeSpan.Zero,
+            TimeSkip = function == ClientFunction.Add && isUnderFaults ? _timeSkips.Generate(now, ref random) : TimeSpan.Zero,
             Aim = function == ClientFunction.Add && isUnderFaults ? _timeSkips.DrawAim(now, client, number) : DeadlineAim.None,
             Consistency = asks ? consistency : ReadConsistency.Linearizable,
             FromFollower = fromFollower,
@@ -89,22 +89,22 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     }
 
     /// <summary>Returns the commands of a batch, or null for a single command. A cluster whose feature level rejects batches gets few of them.</summary>
-    private byte[]? DrawBatch(MachineDefinition own, long number, Dice dice)
+    private byte[]? GenerateBatch(MachineDefinition own, long number, Dice dice)
     {
         if (plan.Application.BatchPercent == 0) return null;
-        DeterministicRandom random = _draws.Of(Concern.Batches, client, number);
+        DeterministicRandom random = _streams.Of(Concern.Batches, client, number);
         if (!random.Chance(plan.Application.BatchPercent / (books is { HasLevelForBatches: false } ? 800.0 : 100.0))) return null;
         return [.. Enumerable.Range(0, (int)random.Between(2, random.Chance(0.9) ? 4 : 16)).SelectMany(_ => own.MakeCommand(dice))];
     }
 
-    private string DrawValue(ClientFunction function, long number, ref DeterministicRandom random)
+    private string GenerateValue(ClientFunction function, long number, ref DeterministicRandom random)
     {
         switch (function)
         {
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
-                if (DrawBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
-                return (books is null ? own.MakeCommand(dice) : books.DrawCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
+                if (GenerateBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
+                return (books is null ? own.MakeCommand(dice) : books.GenerateCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

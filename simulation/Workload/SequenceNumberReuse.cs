@@ -19,13 +19,13 @@ namespace DEngine.Simulation.Workload;
 /// </summary>
 internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, int client)
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private long _reuseCount;
 
     /// <summary>Called when the client learns that a command of its session was applied. Sometimes reuses the command's sequence number.</summary>
     public void OnApplied(Request request, NodeResponse response)
     {
-        DeterministicRandom random = _draws.Of(Concern.Careless, client, ++_reuseCount);
+        DeterministicRandom random = _streams.Of(Concern.Careless, client, ++_reuseCount);
         if (world.IsSettled || !random.Chance(plan.Workload.Careless)) return;
         if (!SessionEnvelope.TryRead(request.Payload.Span, out SessionEnvelope used) || used.Closes) return;
         ReadOnlySpan<byte> command = used.Command;

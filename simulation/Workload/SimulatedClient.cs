@@ -26,7 +26,7 @@ internal sealed class SimulatedClient : ISessionPort
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly OperationGenerator _operations;
     private readonly OperationTracker _book;
     private readonly SequenceNumberReuse _repeated;
@@ -40,7 +40,7 @@ internal sealed class SimulatedClient : ISessionPort
     private ClientOperation? _cancels;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private bool _decides;
-    private long _drawn;
+    private long _generatedCount;
     private int _endpoint;
     private int _generation;
     private bool _readsOnly;
@@ -58,12 +58,12 @@ internal sealed class SimulatedClient : ISessionPort
     {
         _world = world;
         _plan = plan;
-        _draws = new RandomStreams(plan.Seed);
+        _streams = new RandomStreams(plan.Seed);
         _operations = new OperationGenerator(plan, index, world.Machine);
         _book = new OperationTracker(world, plan, index);
         _decides = decides;
         Index = index;
-        DeterministicRandom random = _draws.Of(Concern.Client, index);
+        DeterministicRandom random = _streams.Of(Concern.Client, index);
         _repeated = new SequenceNumberReuse(world, plan, index);
         _patience = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
         _haste = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _patience;
@@ -118,7 +118,7 @@ internal sealed class SimulatedClient : ISessionPort
         _waiting.Clear();
         _goal = Succeeded + more;
         _owedInVain = 0;
-        _drawn = readsOnly ? FirstOwed * 2 : Math.Max(_drawn, FirstOwed);
+        _generatedCount = readsOnly ? FirstOwed * 2 : Math.Max(_generatedCount, FirstOwed);
         MoveOn();
         _decides = true;
         _generation++;
@@ -130,8 +130,8 @@ internal sealed class SimulatedClient : ISessionPort
     public void BeginNext(int generation)
     {
         if (generation != _generation || _current is not null || !MayBegin()) return;
-        OperationStep operation = _operations.Draw(++_drawn, isUnderFaults: !_world.IsSettled, _world.Queue.Now);
-        if (_goal is null) _world.Perform(_operations.DrawOfStore(_drawn) ?? operation);
+        OperationStep operation = _operations.Generate(++_generatedCount, isUnderFaults: !_world.IsSettled, _world.Queue.Now);
+        if (_goal is null) _world.Perform(_operations.GenerateStoreOperation(_generatedCount) ?? operation);
         else Begin(Owed(operation));
     }
 
@@ -249,20 +249,20 @@ internal sealed class SimulatedClient : ISessionPort
     }
 
     /// <summary>Adapts an operation for the liveness phase. Its success must prove that there is a quorum, which an eventual read does not.</summary>
-    private OperationStep Owed(OperationStep drawn)
+    private OperationStep Owed(OperationStep generated)
     {
         if (_readsOnly)
-            return new OperationStep(Index, drawn.Number, ClientFunction.Read, drawn.Function == ClientFunction.Scan ? WorkloadPlan.KeyOf(0) : drawn.Key);
+            return new OperationStep(Index, generated.Number, ClientFunction.Read, generated.Function == ClientFunction.Scan ? WorkloadPlan.KeyOf(0) : generated.Key);
 
         // A state machine whose files are lost may stay halted. The store must keep running, so the client increments the counter instead.
-        if (drawn.Function == ClientFunction.Add && _world.LeaderOr(-1) is >= 0 and var leader && _world.Nodes[leader].HasLostMachineFiles)
-            return drawn with { Value = "" };
-        return drawn.Consistency == ReadConsistency.Eventual ? drawn with { Consistency = ReadConsistency.Linearizable } : drawn;
+        if (generated.Function == ClientFunction.Add && _world.LeaderOr(-1) is >= 0 and var leader && _world.Nodes[leader].HasLostMachineFiles)
+            return generated with { Value = "" };
+        return generated.Consistency == ReadConsistency.Eventual ? generated with { Consistency = ReadConsistency.Linearizable } : generated;
     }
 
     private TimeSpan PatienceWith(OperationStep step) => step.Patience ?? Patience;
 
-    private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _drawn < _plan.Workload.OperationsMax;
+    private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _generatedCount < _plan.Workload.OperationsMax;
 
     /// <summary>
     /// Switches to another node. It often picks a node that believes that it is the leader (if two do, one is wrong). It never picks a permanently broken node,
@@ -294,8 +294,8 @@ internal sealed class SimulatedClient : ISessionPort
         TimeSpan now = _world.Queue.Now;
 
         // A shrunk scenario may contain operations of the liveness phase, and its own liveness phase must not reuse their numbers.
-        if (step.Number > FirstOwed) _drawn = Math.Max(_drawn, step.Number);
-        _routing = _draws.Of(Concern.Routing, Index, step.Number);
+        if (step.Number > FirstOwed) _generatedCount = Math.Max(_generatedCount, step.Number);
+        _routing = _streams.Of(Concern.Routing, Index, step.Number);
         var operation = new ClientOperation(_book.ExecuteQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;

@@ -30,13 +30,13 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     /// <returns>The command, which is empty for a read-only operation.</returns>
     public byte[] Begin(OperationStep step)
     {
-        StoreRequestGenerator draw = DrawOf(step);
+        StoreRequestGenerator generator = GeneratorFor(step);
         _sent = step.Store switch
         {
-            StoreAction.Txn => draw.Transaction($"name {client}-{step.Number}"),
-            StoreAction.Lease => draw.LeaseCommand(),
-            StoreAction.Lock => LockCommand(draw, step),
-            StoreAction.Compact => new StoreCommand.Compact(draw.Revision()),
+            StoreAction.Txn => generator.Transaction($"name {client}-{step.Number}"),
+            StoreAction.Lease => generator.LeaseCommand(),
+            StoreAction.Lock => LockCommand(generator, step),
+            StoreAction.Compact => new StoreCommand.Compact(generator.Revision()),
             StoreAction.CompactAll => new StoreCommand.Compact(Math.Max(1, world.States.At(world.States.LastIndex).Store.Revision)),
             _ => null,
         };
@@ -73,20 +73,20 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     public void OnShown(OperationStep step, CommittedStates branch, PublishedRoot root)
     {
         _known = (root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
-        StoreRequestGenerator draw = DrawOf(step);
+        StoreRequestGenerator generator = GeneratorFor(step);
         if (step.Store == StoreAction.Query)
         {
-            CheckerOf(branch).Ask(root, draw.Query());
+            CheckerOf(branch).Ask(root, generator.Query());
             if (_acknowledged.Branch == branch && !world.Branches.HasForked) CheckerOf(branch).AskAtAcknowledged(root, _acknowledged.Revision, step.Consistency);
             return;
         }
 
-        if (_watch is null || _watched != branch || draw.Chance(0.15)) (_watch, _watched) = (new WatchChecker(_who, draw.Watch()), branch);
+        if (_watch is null || _watched != branch || generator.Chance(0.15)) (_watch, _watched) = (new WatchChecker(_who, generator.Watch()), branch);
         int before = _watch.Events;
-        if (draw.Chance(0.5)) _watch.Resume();
-        if (draw.Chance(0.3)) _watch.AskForProgress(branch, root);
+        if (generator.Chance(0.5)) _watch.Resume();
+        if (generator.Chance(0.3)) _watch.AskForProgress(branch, root);
         bool goesOn = _watch.Read(branch, root);
-        if (goesOn && draw.Chance(0.5)) _watch.AskForProgress(branch, root);
+        if (goesOn && generator.Chance(0.5)) _watch.AskForProgress(branch, root);
         if (_watch.Events > before) world.Contents.Add(Quantity.WatchDeliveries);
         if (!goesOn) _watch = null;
     }
@@ -95,10 +95,10 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     /// Returns the next command of etcd's lock recipe: each client puts a key with its lease under the prefix, and the key that was created first owns the
     /// lock.
     /// </summary>
-    private StoreCommand LockCommand(StoreRequestGenerator draw, OperationStep step)
+    private StoreCommand LockCommand(StoreRequestGenerator generator, OperationStep step)
     {
         long lease = _lockLease;
-        if (lease != 0 && draw.Chance(_holdsLock ? 0.5 : 0.2)) return new StoreCommand.Renew([lease]);
+        if (lease != 0 && generator.Chance(_holdsLock ? 0.5 : 0.2)) return new StoreCommand.Renew([lease]);
         string key = $"{LockPrefix}{lease:x}";
         TxnCondition named = Txn.Absent($"name {client}-{step.Number}");
         if (lease != 0 && !_holdsLock)
@@ -110,12 +110,12 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         // The next attempt uses a new lease, because a release whose outcome is unknown may still be applied.
         (_lockLease, _holdsLock) = (0, false);
         world.KeyLeases.OnUnlocking(client);
-        return lease == 0 ? new StoreCommand.Grant(0, draw.TimeToLiveMs())
-            : draw.Chance(0.5) ? new StoreCommand.Revoke(lease)
+        return lease == 0 ? new StoreCommand.Grant(0, generator.TimeToLiveMs())
+            : generator.Chance(0.5) ? new StoreCommand.Revoke(lease)
             : new StoreCommand.Transact(Txn.If(named).Then(Txn.Delete(key)));
     }
 
-    private StoreRequestGenerator DrawOf(OperationStep step) => new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
+    private StoreRequestGenerator GeneratorFor(OperationStep step) => new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
 
     private QueryChecker CheckerOf(CommittedStates branch) =>
         new(branch, _who) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };

@@ -36,8 +36,8 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
     {
         while (true)
         {
-            Txn drawn = Transaction(writes: true, depth: 0);
-            Txn named = Txn.If([Txn.Absent(name), .. drawn.Conditions]).Then(drawn.Success).Else(drawn.Failure);
+            Txn generated = Transaction(writes: true, depth: 0);
+            Txn named = Txn.If([Txn.Absent(name), .. generated.Conditions]).Then(generated.Success).Else(generated.Failure);
             if (TxnRules.ForLog.Validate(named) is null) return new StoreCommand.Transact(named);
         }
     }
@@ -62,7 +62,7 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
 
     private T OneOf<T>(params ReadOnlySpan<T> choices) => choices[Next(choices.Length)];
 
-    private T[] Some<T>(int min, int max, Func<T> draw) => [.. Enumerable.Range(0, min + Next(max - min + 1)).Select(_ => draw())];
+    private T[] Some<T>(int min, int max, Func<T> generate) => [.. Enumerable.Range(0, min + Next(max - min + 1)).Select(_ => generate())];
 
     private string Key() => $"{Prefix}{Next(3)}{OneOf("", "a", "b")}";
 

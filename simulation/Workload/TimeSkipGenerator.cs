@@ -18,7 +18,7 @@ internal sealed class TimeSkipGenerator(RunPlan plan)
     /// <summary>The time at which skips begin. Before it, state builds up, and commands encounter timeouts that have not expired.</summary>
     private readonly TimeSpan _from = new RandomStreams(plan.Seed).Of(Concern.Operation, subject: -1).Between(TimeSpan.Zero, plan.SafetyPhase * 0.75);
 
-    public TimeSpan Draw(TimeSpan now, ref DeterministicRandom random)
+    public TimeSpan Generate(TimeSpan now, ref DeterministicRandom random)
     {
         long longestMs = (plan.Machine?.TimeSkipMax.Ticks ?? 0) / TimeSpan.TicksPerMillisecond;
         if (longestMs == 0 || now < _from || random.Next(CommandsPerSkip) != 0) return TimeSpan.Zero;

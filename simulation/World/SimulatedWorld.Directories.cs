@@ -133,7 +133,7 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     private DirectoryImage Elsewhere(ForeignDirectoryStep step)
     {
-        RunPlan plan = PlainPlan.CreateOtherCluster(_plan, _draws.Of(Concern.History, 1, ++_clusters).NextUInt64());
+        RunPlan plan = PlainPlan.CreateOtherCluster(_plan, _streams.Of(Concern.History, 1, ++_clusters).NextUInt64());
         var other = new SimulatedWorld(plan, new RunScript());
         foreach (SimulatedNode member in other._nodes) member.Preset([], new HardState(step.Term - 1, NodeId.None));
         other.Begin();

@@ -25,18 +25,18 @@ internal sealed partial class SimulatedWorld
     public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _told) : null;
 
     /// <summary>Returns the identity of a node's data directory after its disk has been wiped the given number of times.</summary>
-    public NodeIdentity IdentityOf(int position, int wipes) => new(1 + (_draws.Of(Concern.Identity, position, wipes).NextUInt64() >> 1));
+    public NodeIdentity IdentityOf(int position, int wipes) => new(1 + (_streams.Of(Concern.Identity, position, wipes).NextUInt64() >> 1));
 
     /// <summary>
     /// Returns the nonce that distinguishes an incarnation of a node's data directory from others with the same start count. Incarnation 0 is the first in
     /// which the node has run.
     /// </summary>
-    public uint NonceOf(int position, int life) => (uint)_draws.Of(Concern.Incarnation, position, life).NextUInt64();
+    public uint NonceOf(int position, int life) => (uint)_streams.Of(Concern.Incarnation, position, life).NextUInt64();
 
     /// <summary>The history of a cluster that was formed before the run.</summary>
     private HistoryId FormedHistory()
     {
-        ulong root = 1 + (_draws.Of(Concern.History, 0).NextUInt64() >> 1);
+        ulong root = 1 + (_streams.Of(Concern.History, 0).NextUInt64() >> 1);
         return new HistoryId(0, root, root);
     }
 

@@ -32,7 +32,7 @@ internal sealed partial class SimulatedWorld
     private const long EventsMax = 3_000_000;
 
     private readonly RunPlan _plan;
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly Membership _told;
     private readonly Membership _formed;
     private readonly SimulatedNode[] _nodes;
@@ -52,7 +52,7 @@ internal sealed partial class SimulatedWorld
     public SimulatedWorld(RunPlan plan, RunScript? script = null)
     {
         _plan = plan;
-        _draws = new RandomStreams(plan.Seed);
+        _streams = new RandomStreams(plan.Seed);
         _left = [.. plan.Aftermath];
         _nemesis = script is null ? new SwarmNemesis(plan, this) : new ScriptedNemesis(script);
         Network = new SimulatedNetwork(plan, Queue, _nemesis);
@@ -241,7 +241,7 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (but is not null && but.Contains(node.Position)) continue;
-            DeterministicRandom random = _draws.Of(Concern.FirstStart, node.Position);
+            DeterministicRandom random = _streams.Of(Concern.FirstStart, node.Position);
             Queue.After(random.Between(TimeSpan.Zero, _plan.FirstStartMax), new SimulationEvent(EventKind.Restart, node.Position));
         }
 

@@ -18,16 +18,16 @@ internal sealed class WallClocks
 
     private const long HourMs = 3_600_000;
 
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly long[] _skewsMs;
     private readonly int _firstWrong;
     private readonly TimeSpan _stepInterval;
 
     public WallClocks(RunPlan plan)
     {
-        (_draws, _skewsMs) = (new RandomStreams(plan.Seed), new long[plan.NodeCount]);
+        (_streams, _skewsMs) = (new RandomStreams(plan.Seed), new long[plan.NodeCount]);
         if (plan.Clocks.Drift == 0) return;
-        DeterministicRandom random = _draws.Of(Concern.WallClocks);
+        DeterministicRandom random = _streams.Of(Concern.WallClocks);
         WrongCount = random.Chance(0.7) ? 1 : random.Chance(0.5) ? 2 : 0;
         _firstWrong = (int)random.Next(plan.NodeCount);
         _stepInterval = plan.Node.Raft.ElectionTimeoutMax * random.Between(1, 20);
@@ -43,7 +43,7 @@ internal sealed class WallClocks
     {
         long dateMs = TrueDateMsAt(at) + _skewsMs[node];
         if ((node - _firstWrong + _skewsMs.Length) % _skewsMs.Length >= WrongCount) return dateMs;
-        DeterministicRandom random = _draws.Of(Concern.WallClocks, node + 1, at.Ticks / _stepInterval.Ticks);
+        DeterministicRandom random = _streams.Of(Concern.WallClocks, node + 1, at.Ticks / _stepInterval.Ticks);
         return random.Chance(0.2) ? dateMs : dateMs + ((random.Chance(0.5) ? HourMs : -HourMs) << (int)random.Between(1, 16));
     }
 }

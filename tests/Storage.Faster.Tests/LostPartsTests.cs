@@ -161,10 +161,10 @@ public sealed class LostPartsTests
     }
 
     /// <summary>Opens the directory and then its log, as a node does at startup.</summary>
-    private static NodeIdentity Start(IDisk disk, ulong drawn, HardState? vote = null)
+    private static NodeIdentity Start(IDisk disk, ulong generated, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));
-        DirectoryLife life = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => drawn, nonce: (uint)drawn);
+        DirectoryLife life = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => generated, nonce: (uint)generated);
         using FasterLogStorage log = FasterLogHarness.Open(disk, Of(life.Directory) with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         DirectoryIdentity.OnLogOpened(disk);
         if (vote is null) return life.Directory;
@@ -179,14 +179,14 @@ public sealed class LostPartsTests
 
         public override void Play(IDisk disk)
         {
-            _told = Start(disk, drawn: 1);
-            Start(disk, drawn: 2);
-            Start(disk, drawn: 3, new HardState(5, new NodeId(3)));
+            _told = Start(disk, generated: 1);
+            Start(disk, generated: 2);
+            Start(disk, generated: 3, new HardState(5, new NodeId(3)));
         }
 
         public override string Recover(SimulatedDisk disk)
         {
-            NodeIdentity found = Start(disk, drawn: 4);
+            NodeIdentity found = Start(disk, generated: 4);
             if (!_told.IsNone) Assert.Equal(_told, found);
             return $"{found}";
         }

@@ -67,7 +67,7 @@ public sealed partial class RaftNode
 
     private void OnElectionTimeout()
     {
-        _election.OnTimeout(Now, DrawElectionTimeout());
+        _election.OnTimeout(Now, RandomElectionTimeout());
 
         // A node that campaigns forgets its silent leader in StartPreVote.
         bool neverCampaigns = IsWitness || Membership.WasRemoved(Id) || !Counts || IsReplaced;
@@ -101,7 +101,7 @@ public sealed partial class RaftNode
         ResetElectionTimer();
     }
 
-    private void ResetElectionTimer() => _election.ResetTimer(Now, DrawElectionTimeout());
+    private void ResetElectionTimer() => _election.ResetTimer(Now, RandomElectionTimeout());
 
-    private TimeSpan DrawElectionTimeout() => IsFounder ? Options.HeartbeatInterval : _random.Between(Options.ElectionTimeoutMin, Options.ElectionTimeoutMax);
+    private TimeSpan RandomElectionTimeout() => IsFounder ? Options.HeartbeatInterval : _random.Between(Options.ElectionTimeoutMin, Options.ElectionTimeoutMax);
 }

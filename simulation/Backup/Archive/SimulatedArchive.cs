@@ -21,13 +21,13 @@ internal sealed class SimulatedArchive
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly SortedDictionary<long, SimulatedArchiveTask> _tasks = [];
     private long _submitted;
 
     public SimulatedArchive(SimulatedWorld world, RunPlan plan)
     {
-        (_world, _plan, _draws) = (world, plan, new RandomStreams(plan.Seed));
+        (_world, _plan, _streams) = (world, plan, new RandomStreams(plan.Seed));
         Checker = new ArchiveChecker(world, plan, Files);
     }
 
@@ -50,7 +50,7 @@ internal sealed class SimulatedArchive
 
     private double Faults => _world.IsSettled ? 0 : _plan.Archive.Faults;
 
-    private Spell Present => _draws.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * SpellTimeouts).Ticks) is var random && random.Chance(Faults)
+    private Spell Present => _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * SpellTimeouts).Ticks) is var random && random.Chance(Faults)
         ? (Spell)random.Between((long)Spell.Slow, (long)Spell.Full)
         : Spell.Well;
 
@@ -64,7 +64,7 @@ internal sealed class SimulatedArchive
     public void OnArrival(long number)
     {
         SimulatedArchiveTask task = _tasks[number];
-        DeterministicRandom random = _draws.Of(Concern.Archive, 3, number);
+        DeterministicRandom random = _streams.Of(Concern.Archive, 3, number);
         if (Present == Spell.Away) task.Fail("The archive is away.");
         else Do(task, ref random);
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
@@ -92,7 +92,7 @@ internal sealed class SimulatedArchive
         _tasks.Add(++_submitted, new SimulatedArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
         Checker.OnSubmitted(node, job);
         _world.OnMoment(node, Moment.ArchiveJob);
-        DeterministicRandom random = _draws.Of(Concern.Archive, 2, _submitted);
+        DeterministicRandom random = _streams.Of(Concern.Archive, 2, _submitted);
         _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveWorks, Number: _submitted));
     }
 

@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Machines.Outages;
 /// </summary>
 internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNode node, HostTenure? tenure, DeterministicRandom random)
 {
-    private readonly ExternalSystemOutage _outage = ExternalSystemOutage.Draw(plan, chance: 1);
+    private readonly ExternalSystemOutage _outage = ExternalSystemOutage.Generate(plan, chance: 1);
     private DeterministicRandom _random = random;
     private Courier[] _couriers = [];
     private long _term;

@@ -63,7 +63,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     }
 
     /// <summary>The variant in which all nodes run one release and none halts, so its backups are restored.</summary>
-    public static MachineDefinition Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Check)
+    public static MachineDefinition Plain { get; } = new(() => new AlarmService(2), dice => Generate(dice, mayHalt: false), () => new AlarmModel(Codec).Check)
     {
         IsService = true,
         MayRequireAuthentication = true,
@@ -74,7 +74,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     /// <summary>
     /// The variant in which nodes are upgraded and rolled back, commands and timers halt all nodes, and individual nodes halt because of a local fault.
     /// </summary>
-    public static MachineDefinition Faults { get; } = Plain with { MakeCommand = dice => Draw(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
+    public static MachineDefinition Faults { get; } = Plain with { MakeCommand = dice => Generate(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
 
     public IStateMachine With(MachineForms forms) => new AlarmService(((IVersionedStateMachine)this).Version, forms);
 
@@ -109,9 +109,9 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         return state + 1_000;
     }
 
-    private static byte[] Draw(Dice dice, bool mayHalt)
+    private static byte[] Generate(Dice dice, bool mayHalt)
     {
-        Trouble DrawTrouble() => dice.Next(60) switch
+        Trouble GenerateTrouble() => dice.Next(60) switch
         {
             0 when mayHalt => Trouble.Halts,
             < 6 => Trouble.Throws,
@@ -120,11 +120,11 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         };
 
         string key = $"a{dice.Next(6)}";
-        var alarm = new Alarm(key, dice.Next(dice.Pick(1, 50, 500, 50_000)), dice.Next(1_000_000), dice.Pick(0, 0, 0, 2), DrawTrouble(), dice.Next(3) == 0);
+        var alarm = new Alarm(key, dice.Next(dice.Pick(1, 50, 500, 50_000)), dice.Next(1_000_000), dice.Pick(0, 0, 0, 2), GenerateTrouble(), dice.Next(3) == 0);
         int token = dice.Next(16);
 
         // The parts often share the key, so that a command replaces or cancels what it has just set.
-        Part DrawPart() => (dice.Next(5), dice.Next(2) == 0 ? key : $"a{dice.Next(6)}") switch
+        Part GeneratePart() => (dice.Next(5), dice.Next(2) == 0 ? key : $"a{dice.Next(6)}") switch
         {
             ( < 2, var timer) => new Part(Set: new SetAlarm(alarm with { Key = timer, Token = dice.Next(1_000_000), IsDated = dice.Next(3) == 0 })),
             (2, var timer) => new Part(Cancel: new Cancel(timer)),
@@ -134,12 +134,12 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 
         return dice.Next(20) switch
         {
-            >= 14 => Codec.Encode(new Several([.. Enumerable.Range(0, 2 + dice.Next(4)).Select(_ => DrawPart())], DrawTrouble())),
-            < 4 => Codec.Encode(new SetAlarm(alarm, DrawTrouble())),
+            >= 14 => Codec.Encode(new Several([.. Enumerable.Range(0, 2 + dice.Next(4)).Select(_ => GeneratePart())], GenerateTrouble())),
+            < 4 => Codec.Encode(new SetAlarm(alarm, GenerateTrouble())),
             4 => Codec.Encode(new Snooze(alarm)),
             5 => Codec.Encode(new Cancel(key)),
             6 => NoteOf(token),
-            < 11 => Codec.Encode(new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, DrawTrouble())),
+            < 11 => Codec.Encode(new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, GenerateTrouble())),
 
             // A caller reuses its idempotency key with the same note, and occasionally by mistake with a different one.
             _ => Codec.Encode(new Note(dice.Next(10) == 0 ? -1 : token), idempotencyKey: $"k{token}"),

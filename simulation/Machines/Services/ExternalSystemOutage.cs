@@ -12,7 +12,7 @@ internal readonly record struct ExternalSystemOutage(TimeSpan From, TimeSpan Unt
 {
     /// <param name="plan">The plan of the run.</param>
     /// <param name="chance">The probability that the run has an outage at all.</param>
-    public static ExternalSystemOutage Draw(RunPlan plan, double chance)
+    public static ExternalSystemOutage Generate(RunPlan plan, double chance)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Outside);
 

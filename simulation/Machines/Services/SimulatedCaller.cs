@@ -62,7 +62,7 @@ internal sealed class SimulatedCaller
 
     private CallTimeChecker Times => new(_service, _node.Node!.Raft.TermStartIndex);
 
-    public static ExternalSystemOutage OutageOf(RunPlan plan) => ExternalSystemOutage.Draw(plan, OutageChance);
+    public static ExternalSystemOutage OutageOf(RunPlan plan) => ExternalSystemOutage.Generate(plan, OutageChance);
 
     /// <summary>Whether an attempt of this process has returned an outcome for a call.</summary>
     public bool HasOutcome(CallId id) => _callsWithOutcome.Contains(id);

@@ -13,7 +13,7 @@ internal static class ApplicationGenerator
     /// <summary>Larger than the initial state that a node can announce in the log.</summary>
     private const int LargePaddingBytes = 17 << 10;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Application);
         bool followsTenure = random.Chance(plan.Machine is { IsService: true } ? TenureShareWithService : TenureShareWithoutService);
@@ -26,7 +26,7 @@ internal static class ApplicationGenerator
     }
 
     /// <summary>Selects how a host uses the state machines. Call it after the other generators, which may add a state machine or make it durable.</summary>
-    public static RunPlan DrawHost(RunPlan plan)
+    public static RunPlan GenerateHost(RunPlan plan)
     {
         if (plan.Machine is not { } own) return plan;
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Application, -1);

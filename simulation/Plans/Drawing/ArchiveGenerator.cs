@@ -11,7 +11,7 @@ internal static class ArchiveGenerator
 {
     private const double Share = 0.125;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Archive);
         if (plan.Workload.ValueLengthMax >= 1 << 20 || !plan.Profile.Picks(Feature.Archive, Share, ref random)) return plan;

@@ -9,7 +9,7 @@ internal static class CorruptionGenerator
 {
     private const double Share = 0.6;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Rot);
         if (plan.Faults.WeightOf(FaultKind.BitRot) == 0 || !random.Chance(Share)) return plan;

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Selects which runs have witnesses, and which have a custom state machine.</summary>
 internal static class DeploymentGenerator
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Deployment);
         if (random.Chance(0.3) && plan.Workload.CounterCount > 0 && !plan.Profile.Has(Feature.Service)) plan = plan with { Machine = Ledger.Own };

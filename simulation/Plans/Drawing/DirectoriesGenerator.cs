@@ -10,7 +10,7 @@ internal static class DirectoriesGenerator
 {
     private const double Share = 0.3;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Directories);
         int changes = plan.Faults.WeightOf(FaultKind.Membership) + plan.Faults.WeightOf(FaultKind.Wipe);

@@ -10,7 +10,7 @@ internal static class DiskSpaceGenerator
 {
     private const double Share = 0.1;
 
-    public static RunPlan Draw(RunPlan plan, long scale)
+    public static RunPlan Generate(RunPlan plan, long scale)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Room);
         if (random.Chance(0.4)) plan = plan with { Disk = plan.Disk with { WriteBytesMax = random.Between(1, 2000) } };

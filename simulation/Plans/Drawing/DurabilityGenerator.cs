@@ -9,7 +9,7 @@ internal static class DurabilityGenerator
     /// <summary>The fraction of the eligible runs that get a durable state machine. That amounts to about a tenth of all runs.</summary>
     private const double Share = 0.8;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.MachineFiles, -1);
         bool hasMeter = plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;

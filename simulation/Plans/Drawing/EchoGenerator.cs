@@ -11,7 +11,7 @@ internal static class EchoGenerator
 
     private const double ShareOfOthers = 0.12;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Echoing);
         if (plan.NodeCount < 3) return plan;

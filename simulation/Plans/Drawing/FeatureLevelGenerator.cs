@@ -17,7 +17,7 @@ internal static class FeatureLevelGenerator
     /// <summary>The fraction of the seeds that form a new cluster in which some nodes also run release 0.5.0.</summary>
     private const double Release5Share = 0.2;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Programs);
         if (!random.Chance(OlderShare) || !plan.Profile.IsNone)

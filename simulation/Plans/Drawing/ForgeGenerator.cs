@@ -7,7 +7,7 @@ internal static class ForgeGenerator
 {
     private const double Share = 0.15;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Forging);
         if (plan.NodeCount < 2 || !random.Chance(Share)) return plan;

@@ -30,13 +30,13 @@ internal static class LastingFaultGenerator
     private const int BudgetBytes = 64 << 20;
 
     /// <summary>Returns the plan for a seed, or null if the seed has no lasting fault.</summary>
-    public static RunPlan? Draw(ulong seed)
+    public static RunPlan? Generate(ulong seed)
     {
-        if (seed % SlowSpacing == FirstSlowSeed) return DrawSlowCommands(seed);
-        if (seed >= FirstPairSeed && (seed - FirstPairSeed) % Spacing == 0) return DrawPair(seed);
+        if (seed % SlowSpacing == FirstSlowSeed) return GenerateSlowCommands(seed);
+        if (seed >= FirstPairSeed && (seed - FirstPairSeed) % Spacing == 0) return GeneratePair(seed);
         if (seed < FirstSeed || (seed - FirstSeed) % Spacing != 0) return null;
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Hardship);
-        RunPlan plan = DrawCluster(seed, ref random);
+        RunPlan plan = GenerateCluster(seed, ref random);
 
         // The first rotation through the kinds, and every third one after it, has no other faults. The cost of a transfer is checked only in those runs.
         if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { HardshipFaults = (int)new RandomStreams(seed).Of(Concern.Hardship, 4).Between(2, 12) };
@@ -55,10 +55,10 @@ internal static class LastingFaultGenerator
         _ => plan with { Hardship = LastingFault.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
     };
 
-    private static RunPlan DrawPair(ulong seed)
+    private static RunPlan GeneratePair(ulong seed)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Hardship);
-        RunPlan plan = WithKind(DrawCluster(seed, ref random), (seed - FirstPairSeed) / Spacing % PairKinds, ref random);
+        RunPlan plan = WithKind(GenerateCluster(seed, ref random), (seed - FirstPairSeed) / Spacing % PairKinds, ref random);
         LastingFault[] partners = PartnersOf(plan.Hardship);
         LastingFault both = plan.Hardship | partners[random.Next(partners.Length)];
 
@@ -86,7 +86,7 @@ internal static class LastingFaultGenerator
         _ => [LastingFault.MemberDown, LastingFault.CorruptedState],
     };
 
-    private static RunPlan DrawCluster(ulong seed, ref DeterministicRandom random)
+    private static RunPlan GenerateCluster(ulong seed, ref DeterministicRandom random)
     {
         RunPlan plain = PlainPlan.Create();
         int nodes = random.Chance(0.8) ? 3 : 5;
@@ -131,10 +131,10 @@ internal static class LastingFaultGenerator
     }
 
     /// <summary>Generates a plan with slow commands. It uses the limits of a real node, because the guarantee to callers depends on their size.</summary>
-    private static RunPlan DrawSlowCommands(ulong seed)
+    private static RunPlan GenerateSlowCommands(ulong seed)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Hardship);
-        (RunPlan plan, var real) = (DrawCluster(seed, ref random), new NodeOptions());
+        (RunPlan plan, var real) = (GenerateCluster(seed, ref random), new NodeOptions());
         TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).Promise.CommandTime;
         return plan with
         {

@@ -12,7 +12,7 @@ internal static class LostVolumeGenerator
     /// </summary>
     private const double Share = 0.4;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.LostVolumes);
 

@@ -17,16 +17,16 @@ internal static class MembershipGenerator
     /// <summary>The fraction of runs with spare nodes in which the spares join by themselves.</summary>
     private const double Joining = 0.5;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
-        plan = DrawChanges(plan);
+        plan = GenerateChanges(plan);
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Joining, -1);
         if (plan.Spares == 0 || !plan.Profile.Picks(Feature.Witnesses, Joining, ref random)) return plan;
         TimeSpan stale = plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? random.Between(3, 20) : 1000);
         return plan with { HasAddresses = true, Node = plan.Node with { Raft = plan.Node.Raft with { StaleLearnerTimeout = stale } } };
     }
 
-    private static RunPlan DrawChanges(RunPlan plan)
+    private static RunPlan GenerateChanges(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Membership);
         DeterministicRandom more = new RandomStreams(plan.Seed).Of(Concern.Reconfiguration);

@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Selects the runs in which a log that lags behind a snapshot runs out of disk space.</summary>
 internal static class OutrunGenerator
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Outrun);
 

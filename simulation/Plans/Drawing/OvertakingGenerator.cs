@@ -12,7 +12,7 @@ internal static class OvertakingGenerator
 
     private static readonly TimeSpan Least = TimeSpan.FromMicroseconds(50);
 
-    public static RunPlan Draw(RunPlan plan, long scale)
+    public static RunPlan Generate(RunPlan plan, long scale)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Overtaking);
         if (plan.NodeCount < 3 || !plan.Profile.Picks(Feature.Transfers, Share, ref random)) return plan;

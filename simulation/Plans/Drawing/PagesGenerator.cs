@@ -8,7 +8,7 @@ internal static class PagesGenerator
 {
     private const double Share = 0.5, CorruptionShare = 0.3, PrefersPagesShare = 0.4;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Pages);
 

@@ -10,7 +10,7 @@ internal static class PartsGenerator
 {
     private const double Share = 0.12;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Parts);
         if (plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;

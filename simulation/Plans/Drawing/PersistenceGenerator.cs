@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Selects whether nodes acknowledge entries before they sync them, how much may be unsynced, and how often power fails in those runs.</summary>
 internal static class PersistenceGenerator
 {
-    public static RunPlan Draw(RunPlan plan, long scale)
+    public static RunPlan Generate(RunPlan plan, long scale)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Persistence);
         if (!plan.Profile.Picks(Feature.MemoryFirst, 0.25, ref random)) return plan;

@@ -8,7 +8,7 @@ internal static class PreferenceGenerator
     /// <summary>In most of these runs no transfer happens, because faults follow each other too quickly or the feature level is too low.</summary>
     private const double Share = 0.7;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.PreferredLeaders);
         if (plan.NodeCount < 2 || !random.Chance(Share)) return plan;

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Selects whether nodes scrub their disks, and how fast. Scrubbing is fast enough to cover a disk several times in a few seconds.</summary>
 internal static class ScrubGenerator
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Scrub);
         if (random.Chance(0.35)) return plan;

@@ -13,7 +13,7 @@ internal static class ServiceGenerator
     /// <summary>The space for the service's events, timers, calls and idempotency keys, and for the users that call it.</summary>
     private const long StateBytes = 12 << 10;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Deployment, -1);
         if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;

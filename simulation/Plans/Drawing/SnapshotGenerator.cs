@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// </summary>
 internal static class SnapshotGenerator
 {
-    public static SnapshotPolicy Draw(ulong seed, TimeSpan electionTimeoutMin)
+    public static SnapshotPolicy Generate(ulong seed, TimeSpan electionTimeoutMin)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Snapshots);
         int chunk = (int)random.Between(16, random.Chance(0.5) ? 256 : 4096);

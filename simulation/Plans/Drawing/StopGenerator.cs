@@ -7,7 +7,7 @@ internal static class StopGenerator
 {
     private const double Share = 0.3;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Stopping);
         if (plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;

@@ -14,7 +14,7 @@ internal static class StorePlanGenerator
     /// <summary>The space for the transactions' keys and their history, leases, users, and the replies that sessions remember.</summary>
     private const long StateBytes = 12 << 10;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.StorePlan);
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;

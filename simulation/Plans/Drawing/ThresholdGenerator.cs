@@ -9,11 +9,11 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// </summary>
 internal static class ThresholdGenerator
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Thresholds);
-        plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
-        plan = plan with { Node = plan.Node with { Limits = DrawStepLimits(plan) } };
+        plan = plan with { Node = Generate(plan.Node, ref random), Disk = Generate(plan.Disk, ref random) };
+        plan = plan with { Node = plan.Node with { Limits = GenerateStepLimits(plan) } };
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
         if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
         if (random.Chance(0.7)) plan = DelayCommitNotices(plan, ref random);
@@ -22,7 +22,7 @@ internal static class ThresholdGenerator
     }
 
     /// <summary>Selects each step limit independently, because one small limit can hide another.</summary>
-    private static StepLimits DrawStepLimits(RunPlan plan)
+    private static StepLimits GenerateStepLimits(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Thresholds, 1);
         StepLimits limits = default;
@@ -63,14 +63,14 @@ internal static class ThresholdGenerator
         return plan with { Node = plan.Node with { Raft = plan.Node.Raft with { CommitNoticeDelay = delay } } };
     }
 
-    private static NodeOptions Draw(NodeOptions node, ref DeterministicRandom random)
+    private static NodeOptions Generate(NodeOptions node, ref DeterministicRandom random)
     {
         if (random.Chance(0.4)) node = node with { DigestSpacing = 1 << (int)random.Between(2, 4) };
         if (random.Chance(0.3)) node = node with { Raft = node.Raft with { RoundsRemembered = 1 << (int)random.Between(0, 3) } };
         return random.Chance(0.5) ? node with { Sessions = node.Sessions with { PieceBytes = (int)random.Between(1, 200) } } : node;
     }
 
-    private static DiskPlan Draw(DiskPlan disk, ref DeterministicRandom random)
+    private static DiskPlan Generate(DiskPlan disk, ref DeterministicRandom random)
     {
         if (random.Chance(0.4)) disk = disk with { ReadAheadBytes = (int)random.Between(32, 4096) };
 

@@ -7,7 +7,7 @@ internal static class ViewsGenerator
 {
     private const double Share = 0.75, SmallLimitShare = 0.4;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.SlowReaders);
         if (!random.Chance(Share)) return plan;

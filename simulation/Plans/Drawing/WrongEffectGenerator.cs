@@ -8,7 +8,7 @@ internal static class WrongEffectGenerator
     /// <summary>The fraction of the runs with three or more nodes in which a command has a different effect on one node.</summary>
     private const double Share = 0.24;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.WrongEffect);
         plan = plan with { Node = plan.Node with { DigestInterval = plan.Node.Raft.ElectionTimeoutMin * (0.2 + (1.5 * random.NextDouble())) } };

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// </summary>
 internal static class ClientFaultProfiles
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.ClientFaults);
         FaultPlan faults = plan.Faults;

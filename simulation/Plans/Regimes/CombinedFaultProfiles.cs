@@ -10,12 +10,12 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// </summary>
 internal static class CombinedFaultProfiles
 {
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Combination);
         if (random.Chance(0.15)) plan = plan with { Faults = plan.Faults.With(Moment.ReadIndex, 0.1 * random.NextDouble()) };
         bool hasRoom = plan.Disk.CapacityBytes == long.MaxValue;
-        if (hasRoom) plan = SizeFaultProfiles.Draw(plan, ref random);
+        if (hasRoom) plan = SizeFaultProfiles.Generate(plan, ref random);
         if (plan.Faults.SparesProcesses) return plan;
         if (hasRoom && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
         if (plan.NodeCount < 3) return plan;

@@ -9,7 +9,7 @@ internal static class LossFaultProfiles
     /// <summary>The fraction of the memory-first runs with three or more nodes that use this fault profile.</summary>
     private const double Share = 0.3;
 
-    public static RunPlan Draw(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Loss, 1);
         if (plan.Disk.Flush is null || plan.NodeCount < 3 || plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;

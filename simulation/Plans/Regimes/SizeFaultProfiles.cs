@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// <summary>Fault profiles that reach thresholds, by using many keys, many entries, long values or small thresholds.</summary>
 internal static class SizeFaultProfiles
 {
-    public static RunPlan Draw(RunPlan plan, ref DeterministicRandom random)
+    public static RunPlan Generate(RunPlan plan, ref DeterministicRandom random)
     {
         if (random.Chance(0.2)) plan = WithPortion(plan, random.Between(64, 2000));
         if (!plan.Profile.IsNone) return plan;

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// </summary>
 internal static class Swarm
 {
-    public static RunPlan Draw(ulong seed, Profile profile)
+    public static RunPlan Generate(ulong seed, Profile profile)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Plan);
         int nodes = random.Next(20) switch
@@ -25,22 +25,22 @@ internal static class Swarm
         };
         if (profile.NeedsThreeNodes) nodes = Math.Max(nodes, 3);
         long scale = random.Between(5, 20);
-        RunPlan plan = Draw(seed, nodes, scale, ref random) with { Profile = profile };
+        RunPlan plan = Generate(seed, nodes, scale, ref random) with { Profile = profile };
         DeterministicRandom moments = new RandomStreams(seed).Of(Concern.Moments);
-        plan = plan with { Faults = plan.Faults with { Moments = FaultPlan.DrawMoments(ref moments), RotsEverywhere = moments.Chance(0.25) } };
-        plan = plan with { Node = plan.Node with { Snapshots = SnapshotGenerator.Draw(seed, plan.Node.Raft.ElectionTimeoutMin) } };
-        RunPlan ofRegime = EchoGenerator.Draw(OvertakingGenerator.Draw(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
+        plan = plan with { Faults = plan.Faults with { Moments = FaultPlan.GenerateMoments(ref moments), RotsEverywhere = moments.Chance(0.25) } };
+        plan = plan with { Node = plan.Node with { Snapshots = SnapshotGenerator.Generate(seed, plan.Node.Raft.ElectionTimeoutMin) } };
+        RunPlan ofRegime = EchoGenerator.Generate(OvertakingGenerator.Generate(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
 
         // Several of a profile's features require processes to be terminated.
-        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Draw(plan, scale) : ofRegime;
-        plan = PartsGenerator.Draw(CorruptionGenerator.Draw(MembershipGenerator.Draw(WrongEffectGenerator.Draw(PersistenceGenerator.Draw(ScrubGenerator.Draw(plan), scale)))));
-        plan = PreferenceGenerator.Draw(LostVolumeGenerator.Draw(plan));
-        plan = ForgeGenerator.Draw(DirectoriesGenerator.Draw(NativeClientPlan.Draw(DiskSpaceGenerator.Draw(StopGenerator.Draw(plan), scale))));
-        plan = ClientFaultProfiles.Draw(OutrunGenerator.Draw(plan));
+        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Generate(plan, scale) : ofRegime;
+        plan = PartsGenerator.Generate(CorruptionGenerator.Generate(MembershipGenerator.Generate(WrongEffectGenerator.Generate(PersistenceGenerator.Generate(ScrubGenerator.Generate(plan), scale)))));
+        plan = PreferenceGenerator.Generate(LostVolumeGenerator.Generate(plan));
+        plan = ForgeGenerator.Generate(DirectoriesGenerator.Generate(NativeClientPlan.Generate(DiskSpaceGenerator.Generate(StopGenerator.Generate(plan), scale))));
+        plan = ClientFaultProfiles.Generate(OutrunGenerator.Generate(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new RandomStreams(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        plan = ProfileGenerator.Prepare(LossFaultProfiles.Draw(CombinedFaultProfiles.Draw(plan)));
-        plan = PagesGenerator.Draw(StorePlanGenerator.Draw(FeatureLevelGenerator.Draw(ThresholdGenerator.Draw(DeploymentGenerator.Draw(plan)))));
-        return ViewsGenerator.Draw(ServiceGenerator.Draw(plan));
+        plan = ProfileGenerator.Prepare(LossFaultProfiles.Generate(CombinedFaultProfiles.Generate(plan)));
+        plan = PagesGenerator.Generate(StorePlanGenerator.Generate(FeatureLevelGenerator.Generate(ThresholdGenerator.Generate(DeploymentGenerator.Generate(plan)))));
+        return ViewsGenerator.Generate(ServiceGenerator.Generate(plan));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>
@@ -57,10 +57,10 @@ internal static class Swarm
             _ => plan,
         };
 
-    private static RunPlan Draw(ulong seed, int nodes, long scale, ref DeterministicRandom random)
+    private static RunPlan Generate(ulong seed, int nodes, long scale, ref DeterministicRandom random)
     {
-        NodeOptions node = DrawNode(ref random, scale);
-        ClockPlan clocks = ClockPlan.Draw(ref random);
+        NodeOptions node = GenerateNode(ref random, scale);
+        ClockPlan clocks = ClockPlan.Generate(ref random);
         DeterministicRandom mix = new RandomStreams(seed).Of(Concern.Workload);
         return new RunPlan
         {
@@ -69,16 +69,16 @@ internal static class Swarm
             SafetyPhase = TimeSpan.FromMilliseconds(scale * random.Between(300, 1200)),
             FirstStartMax = node.Raft.ElectionTimeoutMin,
             Node = node,
-            Workload = WorkloadPlan.Draw(ref random, ref mix, scale, clocks),
-            Network = NetworkPlan.Draw(ref random, scale),
-            Disk = DiskPlan.Draw(ref random, scale),
+            Workload = WorkloadPlan.Generate(ref random, ref mix, scale, clocks),
+            Network = NetworkPlan.Generate(ref random, scale),
+            Disk = DiskPlan.Generate(ref random, scale),
             Clocks = clocks,
-            Faults = FaultPlan.Draw(ref random, scale, nodes, clocks),
-            Aftermath = DrawAftermath(ref random, nodes),
+            Faults = FaultPlan.Generate(ref random, scale, nodes, clocks),
+            Aftermath = GenerateAftermath(ref random, nodes),
         };
     }
 
-    private static NodeOptions DrawNode(ref DeterministicRandom random, long scale)
+    private static NodeOptions GenerateNode(ref DeterministicRandom random, long scale)
     {
         var electionMin = TimeSpan.FromMilliseconds(scale * 10);
         var raft = new RaftOptions
@@ -112,7 +112,7 @@ internal static class Swarm
         AttemptTimeout = TimeSpan.FromMilliseconds(scale * 25),
     };
 
-    private static Aftermath[] DrawAftermath(ref DeterministicRandom random, int nodes)
+    private static Aftermath[] GenerateAftermath(ref DeterministicRandom random, int nodes)
     {
         var left = new Aftermath[nodes];
         int minority = (nodes - 1) / 2;

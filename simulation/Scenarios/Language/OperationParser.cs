@@ -44,12 +44,12 @@ internal sealed class OperationParser(RunPlan plan)
     {
         int count = words.Times();
         words.End();
-        var draw = new OperationGenerator(plan, client);
+        var generator = new OperationGenerator(plan, client);
         var operations = new List<OperationStep>();
         for (int i = 0; i < count; i++)
         {
             long number = NextNumber(client);
-            operations.Add(draw.DrawOfStore(number) ?? draw.Draw(number));
+            operations.Add(generator.GenerateStoreOperation(number) ?? generator.Generate(number));
         }
 
         return operations;

@@ -23,7 +23,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>The maximum duration of a background sync, as a multiple of a step's duration.</summary>
     public const int SyncFactorMax = 4;
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly List<PersistBatch> _submitted = [];
     private LogWork? _work;
     private WatchedLog? _log;
@@ -63,7 +63,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
             },
             world.Queue.Now)
         {
-            SyncThread = new SimulatedSyncThread(() => world.Queue.Now, DrawSync),
+            SyncThread = new SimulatedSyncThread(() => world.Queue.Now, DrawSyncTime),
         };
         UnsyncedSince = null;
         ScheduleScrub();
@@ -135,7 +135,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     /// <summary>Handles a crash of the process. A step that was in progress may have been performed to any extent.</summary>
     public void Crash(int life)
     {
-        DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, node.Position, life);
+        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, node.Position, life);
         if (_isAtStep && HangsUntil <= world.Queue.Now && random.Chance(0.7)) DoPartOfStep(ref random);
         _submitted.Clear();
         _isAtStep = false;
@@ -192,15 +192,15 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
 
         _isAtStep = true;
-        DeterministicRandom random = _draws.Of(Concern.DiskLatency, node.Position, ++_steps);
+        DeterministicRandom random = _streams.Of(Concern.DiskLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
         if (random.Chance(plan.Disk.Stall)) latency *= StallFactor;
         world.Queue.After(latency, new SimulationEvent(EventKind.DiskDone, node.Position, node.Life));
     }
 
-    private (TimeSpan DoneAt, bool IsEarly) DrawSync()
+    private (TimeSpan DoneAt, bool IsEarly) DrawSyncTime()
     {
-        DeterministicRandom random = _draws.Of(Concern.BackgroundSync, node.Position, ++_syncs);
+        DeterministicRandom random = _streams.Of(Concern.BackgroundSync, node.Position, ++_syncs);
         TimeSpan doneAt = world.Queue.Now + (random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax) * (1 + random.Next(SyncFactorMax)));
         world.Queue.At(doneAt, new SimulationEvent(EventKind.FlushDue, node.Position, node.Life));
         return (doneAt, random.Chance(0.5));

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly Queue<SnapshotResult> _results = new();
     private SnapshotWork? _work;
     private bool _isAtStep;
@@ -120,7 +120,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     private void Announce(SnapshotResult result)
     {
         _results.Enqueue(result);
-        DeterministicRandom random = _draws.Of(Concern.SnapshotLatency, node.Position, -_steps);
+        DeterministicRandom random = _streams.Of(Concern.SnapshotLatency, node.Position, -_steps);
         // Delay the result, but not so much that a leader concludes that its disk hangs and repeatedly transfers leadership.
         TimeSpan longest = TimeSpan.FromTicks(Math.Min((plan.Network.DelayMax * 4).Ticks, (plan.Node.Raft.ElectionTimeoutMin / 4).Ticks));
         TimeSpan delay = random.Chance(0.5) ? TimeSpan.Zero : random.Between(TimeSpan.Zero, longest);
@@ -136,7 +136,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     {
         if (_isAtStep || !_work!.HasWork) return;
         _isAtStep = true;
-        DeterministicRandom random = _draws.Of(Concern.SnapshotLatency, node.Position, ++_steps);
+        DeterministicRandom random = _streams.Of(Concern.SnapshotLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
         world.Queue.After(TimeOfReadsLeft + latency, new SimulationEvent(EventKind.SnapshotStep, node.Position, node.Life));
     }

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.World.Network;
 /// </summary>
 internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly Connection[,] _connections = new Connection[plan.NodeCount, plan.NodeCount];
     private readonly TimeSpan[] _startedAt = new TimeSpan[plan.NodeCount];
 
@@ -40,7 +40,7 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
 
     private bool IsAskedAgain(SimulatedNode node, SimulatedNode peer)
     {
-        TimeSpan wait = _draws.Of(Concern.PeerDial, node.Position, (peer.Life * plan.NodeCount) + peer.Position)
+        TimeSpan wait = _streams.Of(Concern.PeerDial, node.Position, (peer.Life * plan.NodeCount) + peer.Position)
             .Between(plan.Network.DelayMin * 2, WaitMax);
         TimeSpan now = world.Queue.Now;
         return now - _startedAt[node.Position] >= wait && now - _startedAt[peer.Position] >= wait;

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Network;
 /// </summary>
 internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis nemesis)
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly LinkState[,] _links = new LinkState[plan.NodeCount + plan.Workload.ClientCount, plan.NodeCount + plan.Workload.ClientCount];
 
     /// <summary>The number of frames so far, keyed by <see cref="FrameName.Subject"/>.</summary>
@@ -194,7 +194,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return unnumbered with { Ordinal = ++ordinal };
     }
 
-    private TimeSpan DelayOf(in FrameName name) => _draws
+    private TimeSpan DelayOf(in FrameName name) => _streams
         .Of(Concern.FrameDelay, name.Subject, name.Ordinal)
         .Between(plan.Network.DelayMin, plan.Network.DelayMax);
 

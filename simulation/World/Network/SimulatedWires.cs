@@ -16,7 +16,7 @@ namespace DEngine.Simulation.World.Network;
 /// <param name="breaks">Whether connections break at random. Otherwise only a script breaks them.</param>
 internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool breaks)
 {
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private readonly List<SimulatedWire> _wires = [];
 
     private TimeSpan Now => world.Queue.Now;
@@ -52,7 +52,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     public void Reject(long number)
     {
         SimulatedWire wire = Of(number);
-        if (wire.State != WireState.Dialled || _draws.Of(Concern.Wire, number, 2).Chance(0.3)) return;
+        if (wire.State != WireState.Dialled || _streams.Of(Concern.Wire, number, 2).Chance(0.3)) return;
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireCloses));
     }
 
@@ -154,7 +154,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     private void ScheduleBreak(SimulatedWire wire)
     {
         if (!breaks || world.IsSettled || wire.User != world.Clients[wire.Client].Native) return;
-        DeterministicRandom random = _draws.Of(Concern.Wire, wire.Number, 1);
+        DeterministicRandom random = _streams.Of(Concern.Wire, wire.Number, 1);
         if (!random.Chance(plan.Workload.Native.Breaks)) return;
         TimeSpan after = random.Between(new TimeSpan(1), plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? 1 : 20));
         int isReset = random.Chance(0.6) ? 1 : 0;
@@ -166,7 +166,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     /// </summary>
     private void Break(SimulatedWire wire)
     {
-        if (_draws.Of(Concern.Wire, wire.Number).Chance(0.6)) Reset(wire);
+        if (_streams.Of(Concern.Wire, wire.Number).Chance(0.6)) Reset(wire);
         else FallSilent(wire);
     }
 

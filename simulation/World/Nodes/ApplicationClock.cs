@@ -21,7 +21,7 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
 
     private static readonly TimeSpan CheapCallMax = TimeSpan.FromMicroseconds(2);
 
-    private readonly RandomStreams _draws = new(plan.Seed);
+    private readonly RandomStreams _streams = new(plan.Seed);
     private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.CallTimes, node.Position, node.Life);
     private (long Number, Slowdown Kind) _period = (-1, Slowdown.None);
     private TimeSpan _elapsed;
@@ -79,8 +79,8 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     {
         long number = world.Queue.Now.Ticks / (plan.Node.Raft.ElectionTimeoutMax.Ticks * PeriodTimeouts);
         if (number == _period.Number) return _period.Kind;
-        DeterministicRandom cluster = _draws.Of(Concern.SlowPeriods, -1, number);
-        bool isSlow = cluster.Chance(SlowClusterChance) || _draws.Of(Concern.SlowPeriods, node.Position, number).Chance(SlowNodeChance);
+        DeterministicRandom cluster = _streams.Of(Concern.SlowPeriods, -1, number);
+        bool isSlow = cluster.Chance(SlowClusterChance) || _streams.Of(Concern.SlowPeriods, node.Position, number).Chance(SlowNodeChance);
         _period = (number, !isSlow ? Slowdown.None : cluster.Chance(0.5) ? Slowdown.Apply : Slowdown.Everything);
         return _period.Kind;
     }

@@ -55,7 +55,7 @@ internal sealed partial class SimulatedNode
         }
 
         OnCorrupted(place.File);
-        DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, Position, where);
+        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, Position, where);
         int count = Faults.CountConfirmed(place.File, place.Offset, Math.Min(bytes, content.Length - (int)place.Offset));
         for (int bit = 0; bit < 8 * count; bit++)
         {
@@ -88,7 +88,7 @@ internal sealed partial class SimulatedNode
     {
         if (TargetedCorruption.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
         OnCorrupted(place.File);
-        DeterministicRandom random = _draws.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
+        DeterministicRandom random = _streams.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
 
         // Flipped bits survive a power loss. If the power loss restored an older copy underneath them, the three copies would combine into a fourth one with a
         // valid checksum.

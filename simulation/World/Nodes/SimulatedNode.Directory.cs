@@ -17,7 +17,7 @@ internal sealed partial class SimulatedNode
     private readonly Dictionary<NodeIdentity, long> _left = [];
     private DirectoryImage? _image;
     private DurableShadow? _misplaced;
-    private int _drawn;
+    private int _generatedCount;
     private bool _hasRun;
 
     /// <summary>The ground truth about the data directory on the node's disk.</summary>
@@ -146,7 +146,7 @@ internal sealed partial class SimulatedNode
         _truth = new DirectoryTruth
         {
             Owner = Position,
-            Identity = _world.IdentityOf(Position, ++_drawn),
+            Identity = _world.IdentityOf(Position, ++_generatedCount),
             Home = home,
             WasWiped = true,
             IsCorrupted = _truth.IsCorrupted,

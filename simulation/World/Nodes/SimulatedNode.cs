@@ -46,7 +46,7 @@ internal sealed partial class SimulatedNode
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
-    private readonly RandomStreams _draws;
+    private readonly RandomStreams _streams;
     private readonly SimulatedDiskWorker _worker;
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
@@ -78,11 +78,11 @@ internal sealed partial class SimulatedNode
     {
         _world = world;
         _plan = plan;
-        _draws = new RandomStreams(plan.Seed);
+        _streams = new RandomStreams(plan.Seed);
         Position = position;
         Id = new NodeId((uint)position + 1);
         Program = Installed = plan.FirstProgramOf(position);
-        double off = (2 * _draws.Of(Concern.ClockRate, position).NextDouble()) - 1;
+        double off = (2 * _streams.Of(Concern.ClockRate, position).NextDouble()) - 1;
         Clock = new SimulatedClock(1 + (plan.Clocks.Drift * (plan.Clocks.IsAtBounds ? Math.Sign(off) : off)));
         Faults = new DiskFaults();
         Disk = new SimulatedDisk(Faults) { CapacityBytes = plan.Disk.CapacityBytes };
@@ -210,7 +210,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
@@ -263,7 +263,7 @@ internal sealed partial class SimulatedNode
             CallWatcher = _applicationClock,
             Archive = Program.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Holdings) : null,
         };
-        Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);
+        Node = new Node(start, ports, _streams.Of(Concern.Node, Position, Life), Now);
 
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
@@ -324,7 +324,7 @@ internal sealed partial class SimulatedNode
         _world.Contents.Add(Quantity.PowerLosses);
         _machineNote.Remove();
         _hasLostPower = _plan.Disk.Flush is not null;
-        DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, Position, -Life);
+        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, Position, -Life);
         Disk.PowerLoss(ref random, unsynced switch
         {
             Unsynced.Lost => PowerLossPolicy.LoseEverything,

@@ -12,7 +12,7 @@ internal static class RaftSearch
     {
         (var plan, List<Step> steps) = (new SearchPlan(seed), new(Steps));
         BareCluster? cluster = null;
-        Exception? first = Record.Exception(() => Draw(cluster = new BareCluster(plan, story: null), steps));
+        Exception? first = Record.Exception(() => Generate(cluster = new BareCluster(plan, story: null), steps));
         reached = cluster?.Reached ?? RareStates.None;
         if (first is null) return null;
         steps = Shrink(plan, steps, KindOf(first));
@@ -23,7 +23,7 @@ internal static class RaftSearch
     }
 
     /// <summary>Generates and runs steps, counting only those with an effect. A step is recorded before it runs, because it may fail.</summary>
-    private static void Draw(BareCluster cluster, List<Step> steps)
+    private static void Generate(BareCluster cluster, List<Step> steps)
     {
         var adversary = new Adversary(cluster);
         while (steps.Count < Steps)

@@ -67,7 +67,7 @@ internal sealed class SearchPlan
 
     public MemberAttributes AttributesOf(NodeId node) => node == Witness ? MemberAttributes.Witness : MemberAttributes.None;
 
-    public StepKind DrawKind(ref DeterministicRandom random)
+    public StepKind PickKind(ref DeterministicRandom random)
     {
         (long lot, int kind) = (random.Next(_weights.Sum()), 0);
         while ((lot -= _weights[kind]) >= 0) kind++;

@@ -36,9 +36,9 @@ public sealed class RandomWatchTests
 
         foreach (Reader reader in readers) await reader.CheckAsync(written);
 
-        async Task WriteAsync(IEnumerable<(string Key, string? Value)> drawn)
+        async Task WriteAsync(IEnumerable<(string Key, string? Value)> generated)
         {
-            (string Key, string? Value)[] changes = [.. drawn];
+            (string Key, string? Value)[] changes = [.. generated];
             TxnResult result = await store.CommitAsync(Txn.Do(changes.Select(change => change.Value is null ? Txn.Delete(change.Key) : Txn.Put(change.Key, change.Value))));
             written.AddRange(changes.Select(change => new Written(result.Revision, change.Key, change.Value)));
             foreach ((string key, string? value) in changes) _ = value is null ? existing.Remove(key) : existing.Add(key);

@@ -12,12 +12,12 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
     public async Task Pages_list_each_readable_key_and_folder_once_and_nothing_else()
     {
         Random random = new(7);
-        string Draw(int max) => "m/" + new string(random.GetItems<char>("ab/0.", random.Next(1, max)));
-        string[] keys = [.. Enumerable.Range(0, 600).Select(_ => Draw(7)).Distinct().Order(StringComparer.Ordinal)];
+        string Generate(int max) => "m/" + new string(random.GetItems<char>("ab/0.", random.Next(1, max)));
+        string[] keys = [.. Enumerable.Range(0, 600).Select(_ => Generate(7)).Distinct().Order(StringComparer.Ordinal)];
         await Task.WhenAll(keys.Select(async key => await Store.PutAsync(key, "v")));
         for (int round = 0; round < 5; round++)
         {
-            string[] prefixes = [Draw(2), Draw(3), Draw(4), Draw(4)];
+            string[] prefixes = [Generate(2), Generate(3), Generate(4), Generate(4)];
             string single = keys[random.Next(keys.Length)], user = $"reader{round}";
             await SecuredNode.AddUserAsync(Store.Auth, user,
                 [new(KeyRange.All, KeyAccess.Write), new(single, KeyAccess.Read), .. prefixes.Select(prefix => new KeyPermission(KeyRange.Prefix(prefix), KeyAccess.Read))]);

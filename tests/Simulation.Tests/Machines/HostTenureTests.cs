@@ -19,11 +19,11 @@ public sealed class HostTenureTests
             Network = plain.Network with { DelayMin = delay, DelayMax = delay },
             Node = plain.Node with { Raft = plain.Node.Raft with { RoundsRemembered = 1 } },
         };
-        RunPlan drawn = Enumerable.Range(1, 100).Select(seed => ApplicationGenerator.Draw(forgetful with { Seed = (ulong)seed }))
+        RunPlan generated = Enumerable.Range(1, 100).Select(seed => ApplicationGenerator.Generate(forgetful with { Seed = (ulong)seed }))
             .First(static plan => plan.Application is { HostsFollowTenure: true, SlowCallMax.Ticks: 0 });
 
-        Assert.False(GetsTenure(drawn with { Node = forgetful.Node }));
-        Assert.True(GetsTenure(drawn));
+        Assert.False(GetsTenure(generated with { Node = forgetful.Node }));
+        Assert.True(GetsTenure(generated));
     }
 
     private static bool GetsTenure(RunPlan plan)

@@ -13,7 +13,7 @@ public sealed class MachineFormsTests
     [Fact]
     public void The_seeds_of_a_sweep_use_every_form()
     {
-        MachineForms[] drawn =
+        MachineForms[] generated =
         [
             .. Enumerable.Range(1, 360).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Machine == Ledger.Own)
                 .Select(plan => MachineForms.Of(plan.Application)),
@@ -23,8 +23,8 @@ public sealed class MachineFormsTests
             forms => forms.EndsWithLastPiece, forms => forms.HasEmptyPieces, forms => forms.HasEmptyState, forms => forms.VariesReplyLength,
             forms => forms.OmitsDigest, forms => forms.HasOptionalMembers, forms => forms.PieceBytes < sizeof(ulong), forms => forms.PaddingBytes > 0,
         ];
-        Assert.All(choices, choice => Assert.Equal(2, drawn.Select(choice).Distinct().Count()));
-        Assert.Empty(Enum.GetValues<WriteStyle>().Except(drawn.Select(forms => forms.Style)));
+        Assert.All(choices, choice => Assert.Equal(2, generated.Select(choice).Distinct().Count()));
+        Assert.Empty(Enum.GetValues<WriteStyle>().Except(generated.Select(forms => forms.Style)));
     }
 
     /// <summary>The command 'd' empties a ledger that can be empty, and 'm' gets the longest reply. The checkers compare the states and the replies.</summary>

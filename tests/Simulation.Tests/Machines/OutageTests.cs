@@ -25,11 +25,11 @@ public sealed class OutageTests
         WorkloadPlan load = plain.Workload.With(ClientFunction.Add, plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 300, ThinkTimeMax = Ms(50) };
         RunPlan plan = plain with { Seed = seed, Machine = RelayService.Pair, IsForming = true, Workload = load, SafetyPhase = Ms(6_000) };
         var recording = new RunScript();
-        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+        RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });
 
-        Assert.Equal("passed", drawn.Describe());
-        Assert.All([Quantity.RelayedEvents, Quantity.MemoryRefusals], quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
-        Assert.Equal(drawn.Summary, ScenarioRunner.Run("outage", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
+        Assert.Equal("passed", generated.Describe());
+        Assert.All([Quantity.RelayedEvents, Quantity.MemoryRefusals], quantity => Assert.NotEqual(0, generated.Contents![quantity]));
+        Assert.Equal(generated.Summary, ScenarioRunner.Run("outage", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class OutageTests
         RunPlan plan = PlainPlan.Create() with { Seed = 2, Machine = RelayService.Pair, IsForming = true };
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
-        world.RunUntil(ExternalSystemOutage.Draw(plan, chance: 1).From + Ms(500));
+        world.RunUntil(ExternalSystemOutage.Generate(plan, chance: 1).From + Ms(500));
         Red("LIVE", "do not drain their backlog", BacklogDrainChecker.FindBacklog(world, Ms(100)));
         world.Settle();
         Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));

@@ -245,12 +245,12 @@ public sealed class ServiceCheckerTests
         WorkloadPlan load = plain.Workload.With(ClientFunction.Add, 4 * plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 200 };
         RunPlan plan = plain with { Machine = hasFaults ? Faults : Plain, IsForming = true, Workload = load, SafetyPhase = Ms(2_000) };
         var recording = new RunScript();
-        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+        RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });
 
-        Assert.Equal("passed", drawn.Describe());
+        Assert.Equal("passed", generated.Describe());
         Assert.All([Quantity.FiredTimers, Quantity.ProposedResults, Quantity.HandledEvents, Quantity.EventPages],
-            quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
-        Assert.Equal(drawn.Summary, ScenarioRunner.Run("service", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
+            quantity => Assert.NotEqual(0, generated.Contents![quantity]));
+        Assert.Equal(generated.Summary, ScenarioRunner.Run("service", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
     }
 
     private static TimerChecker WithBell()

@@ -34,7 +34,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         try
         {
-            DrawSegments(shortChance: 0.3, ref random);
+            GenerateSegments(shortChance: 0.3, ref random);
             if (isThorough && random.Chance(0.4)) LoseSnapshot();
             do
             {
@@ -60,7 +60,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         DiskTruth truth = Truth();
         if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
         if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
-        DrawSegments(shortChance: 0.7, ref random);
+        GenerateSegments(shortChance: 0.7, ref random);
         DiskRegion? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
         string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
         string file = files[random.Next(files.Length)];
@@ -124,7 +124,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     private DiskTruth Truth() => new(disk, repairBytesMax);
 
     /// <summary>The notes that a startup writes rarely find their segment full, unless an operator has made segments shorter.</summary>
-    private void DrawSegments(double shortChance, ref DeterministicRandom random)
+    private void GenerateSegments(double shortChance, ref DeterministicRandom random)
     {
         _hasShortSegments = random.Chance(shortChance);
         if (_hasShortSegments) _story.Add("segments are made as short as they can be");

@@ -25,11 +25,11 @@ public sealed class ClientMomentTests
     {
         RunPlan plan = Calm with { Faults = Restarting with { Interval = TimeSpan.FromMilliseconds(20) } };
         var recording = new RunScript();
-        RunResult drawn = Run(plan, recording);
+        RunResult generated = Run(plan, recording);
 
         // One restart every 20 ms makes 500. The selected moments alone make fewer than 100.
         Assert.InRange(recording.Steps.Count(timed => timed.Step is RestartClientStep), 300, 700);
-        Assert.Equal(drawn.ToString(), Simulator.Run(plan, new RunOptions { Script = recording }).ToString());
+        Assert.Equal(generated.ToString(), Simulator.Run(plan, new RunOptions { Script = recording }).ToString());
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class LastingFaultTests
     [Fact]
     public void A_generated_lasting_fault_can_be_written_as_a_scenario_and_replayed()
     {
-        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Hardship == LastingFault.MissingPages);
+        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(generated => generated.Hardship == LastingFault.MissingPages);
         var recording = new RunScript();
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);

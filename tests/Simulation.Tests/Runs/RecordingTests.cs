@@ -13,24 +13,24 @@ public sealed class RecordingTests
     {
         RunPlan plan = RunPlan.Draw(seed);
         var recording = new RunScript();
-        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+        RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.True(recording.Count > 0, $"seed {seed} has recorded nothing");
 
         var again = new RunScript();
         RunResult followed = Simulator.Run(plan, new RunOptions { Script = recording, Recording = again });
-        Assert.Equal(drawn.ToString(), followed.ToString());
+        Assert.Equal(generated.ToString(), followed.ToString());
         Assert.Equal(recording.Steps, again.Steps);
     });
 
     [Fact]
     public void A_run_with_an_empty_script_has_no_faults_and_a_different_trace_and_passes()
     {
-        RunPlan drawnPlan = RunPlan.Draw(5);
-        RunPlan plan = drawnPlan with { Aftermath = new Aftermath[drawnPlan.NodeCount] };
-        RunResult drawn = Simulator.Run(plan);
+        RunPlan generatedPlan = RunPlan.Draw(5);
+        RunPlan plan = generatedPlan with { Aftermath = new Aftermath[generatedPlan.NodeCount] };
+        RunResult generated = Simulator.Run(plan);
         RunResult undisturbed = Simulator.Run(plan, new RunOptions { Script = new RunScript() });
         Assert.Equal(RunVerdict.Passed, undisturbed.Verdict);
-        Assert.NotEqual(drawn.TraceHash, undisturbed.TraceHash);
+        Assert.NotEqual(generated.TraceHash, undisturbed.TraceHash);
         Assert.Equal(0, undisturbed.Faults);
     }
 }

@@ -141,12 +141,12 @@ public sealed class RoundTripTests
     {
         RunPlan plan = RunPlan.Draw(seed);
         var recording = new RunScript();
-        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+        RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });
         string text = ScenarioWriter.Write(plan, [], recording, ["a drawn run"]);
         ScenarioResult read = ScenarioRunner.Run($"seed {seed}", text);
-        Assert.Equal((drawn.Verdict, drawn.Reason), (read.Run.Verdict, read.Run.Reason));
-        Assert.Equal($"seed {seed}: {drawn.Summary}", $"seed {seed}: {read.Run.Summary}");
-        Assert.Equal(drawn.Describe(), read.Run.Describe());
+        Assert.Equal((generated.Verdict, generated.Reason), (read.Run.Verdict, read.Run.Reason));
+        Assert.Equal($"seed {seed}: {generated.Summary}", $"seed {seed}: {read.Run.Summary}");
+        Assert.Equal(generated.Describe(), read.Run.Describe());
     });
 
     [Fact]

@@ -152,17 +152,17 @@ public sealed class ShrinkerTests
     {
         for (ulong seed = 1; seed <= 300; seed++)
         {
-            RunPlan drawn = RunPlan.Draw(seed);
-            if (drawn.NodeCount == 1) continue;
-            TimeSpan timeout = drawn.Node.Raft.ElectionTimeoutMin;
-            RunPlan plan = drawn with
+            RunPlan generated = RunPlan.Draw(seed);
+            if (generated.NodeCount == 1) continue;
+            TimeSpan timeout = generated.Node.Raft.ElectionTimeoutMin;
+            RunPlan plan = generated with
             {
                 // Updates restart leaders so often that the run would fail without any step that is left to shrink.
                 OldNodes = 0,
-                Faults = drawn.Faults with { Updates = Updates.None },
+                Faults = generated.Faults with { Updates = Updates.None },
                 Clocks = new ClockPlan { Drift = 0.5, IsBounded = true },
-                Workload = drawn.Workload with { LeaseReads = 0.9 },
-                Node = drawn.Node with { Raft = drawn.Node.Raft with { ElectionTimeoutMax = timeout * 1.2, LeaseDuration = timeout * 0.85 } },
+                Workload = generated.Workload with { LeaseReads = 0.9 },
+                Node = generated.Node with { Raft = generated.Node.Raft with { ElectionTimeoutMax = timeout * 1.2, LeaseDuration = timeout * 0.85 } },
             };
 
             // Such clocks also let two tenures overlap. That can be by a fraction of a millisecond, which depends on nearly every decision before it.

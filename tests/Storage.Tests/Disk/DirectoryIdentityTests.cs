@@ -147,8 +147,8 @@ public sealed class DirectoryIdentityTests
 
     private const int IdentityRecordBytes = 512;
 
-    private static DirectoryLife Begin(IDisk disk, ulong drawn, uint nonce = 1, bool hasLog = true) =>
-        DirectoryIdentity.Begin(disk, Owner, hasLog, () => drawn, nonce);
+    private static DirectoryLife Begin(IDisk disk, ulong generated, uint nonce = 1, bool hasLog = true) =>
+        DirectoryIdentity.Begin(disk, Owner, hasLog, () => generated, nonce);
 
     /// <summary>An incarnation counts as reported once its startup has returned. A later incarnation must continue from it.</summary>
     private sealed class Lives(int starts) : CrashScenario

@@ -70,12 +70,12 @@ public sealed class LogOwnerTests
     public void A_log_of_which_only_the_hard_state_file_is_left_is_rejected_at_every_startup_with_the_same_message(string name)
     {
         var disk = new SimulatedDisk();
-        Start(disk, drawn: 1, new HardState(5, new NodeId(3)));
+        Start(disk, generated: 1, new HardState(5, new NodeId(3)));
         foreach (string segment in disk.List().Where(file => SegmentName.TryParse(file, out _))) disk.Delete(segment);
         if (name != HardStateFile.Name) disk.Rename(HardStateFile.Name, name);
-        string first = Assert.Throws<StorageDamagedException>(() => Start(disk, drawn: 2)).Message;
+        string first = Assert.Throws<StorageDamagedException>(() => Start(disk, generated: 2)).Message;
         Assert.Contains("shows that this node had a log (term 5, voted for n3", first, StringComparison.Ordinal);
-        Assert.Equal(first, Assert.Throws<StorageDamagedException>(() => Start(disk, drawn: 3)).Message);
+        Assert.Equal(first, Assert.Throws<StorageDamagedException>(() => Start(disk, generated: 3)).Message);
     }
 
     [Fact]
@@ -101,10 +101,10 @@ public sealed class LogOwnerTests
     }
 
     /// <summary>Opens the directory and then its log, as a node does at startup.</summary>
-    private static DirectoryLife Start(IDisk disk, ulong drawn, HardState? vote = null)
+    private static DirectoryLife Start(IDisk disk, ulong generated, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));
-        DirectoryLife life = DirectoryIdentity.Begin(disk, node, WriteAheadLog.IsIn(disk), () => drawn, nonce: (uint)drawn);
+        DirectoryLife life = DirectoryIdentity.Begin(disk, node, WriteAheadLog.IsIn(disk), () => generated, nonce: (uint)generated);
         using WriteAheadLog log = LogHarness.Open(disk, Of(life.Directory));
         if (vote is null) return life;
         log.Write(new PersistBatch { Ticket = 1, HardState = vote });
@@ -118,14 +118,14 @@ public sealed class LogOwnerTests
 
         public override void Play(IDisk disk)
         {
-            _told = Start(disk, drawn: 1).Directory;
-            Start(disk, drawn: 2);
-            Start(disk, drawn: 3, new HardState(5, new NodeId(3)));
+            _told = Start(disk, generated: 1).Directory;
+            Start(disk, generated: 2);
+            Start(disk, generated: 3, new HardState(5, new NodeId(3)));
         }
 
         public override string Recover(SimulatedDisk disk)
         {
-            NodeIdentity found = Start(disk, drawn: 4).Directory;
+            NodeIdentity found = Start(disk, generated: 4).Directory;
             if (!_told.IsNone) Assert.Equal(_told, found);
             return $"{found}";
         }

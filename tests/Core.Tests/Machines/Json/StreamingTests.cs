@@ -24,7 +24,7 @@ public sealed partial class StreamingTests
         Seeds.Check(5, random =>
         {
             var dice = new TestDice(random);
-            Node state = Draw(dice, size: 2000);
+            Node state = Generate(dice, size: 2000);
             string expected = JsonSerializer.Serialize(state, format.First);
             Assert.Equal(expected, format.Text(state));
             Assert.Equal(XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(expected)), format.ComputeDigest(state));
@@ -116,11 +116,11 @@ public sealed partial class StreamingTests
         Assert.Contains("ImmutableList<Plain>", rejection.Message, StringComparison.Ordinal);
     }
 
-    private static Node Draw(TestDice dice, int size)
+    private static Node Generate(TestDice dice, int size)
     {
         if (size <= 1) return new Leaf(new string(dice.OneOf('a', '"', '\u00e9'), dice.OneIn(500) ? 20_000 : dice.Below(20)));
         int count = Math.Min(size, dice.OneOf(1, 2, 16, 17, 600));
-        Node[] nodes = [.. Enumerable.Range(0, count).Select(_ => Draw(dice, (size - 1) / count))];
+        Node[] nodes = [.. Enumerable.Range(0, count).Select(_ => Generate(dice, (size - 1) / count))];
         return dice.Below(4) switch
         {
             0 => new Branch([.. nodes]),

@@ -15,7 +15,7 @@ internal static class MembershipProperty
     public static void Run(DeterministicRandom random)
     {
         var dice = new TestDice(random);
-        var list = PlainMembers.Draw(dice);
+        var list = PlainMembers.Generate(dice);
         CheckQueries(list, list.Build(), dice);
         for (int round = 0; round < Rounds; round++)
         {
@@ -44,7 +44,7 @@ internal static class MembershipProperty
             list.Members.Select(member => member.Incarnation.IsNone ? FeatureLevel.First : member.Incarnation.Level).Append(FeatureLevel.Newest).Min().Value;
         Expect(Membership.LevelOf(built.Members).Value == level, "has another level than all members know", list);
 
-        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Below(3)), PlainMembers.DrawLife(dice), HistoryId.None);
+        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Below(3)), PlainMembers.GenerateIncarnation(dice), HistoryId.None);
         foreach ((Member before, Member after) in list.Members.Zip(built.WithDirectories(_ => said, list.History).Members.ToArray()))
         {
             bool isFirst = before.Identity.IsNone && !said.Directory.IsNone;
@@ -80,9 +80,9 @@ internal static class MembershipProperty
         switch (dice.Below(12))
         {
             case 0: return list with { IsInitial = true };
-            case 1: return list with { History = PlainMembers.DrawHistory(dice) };
+            case 1: return list with { History = PlainMembers.GenerateHistory(dice) };
             case 2: return list with { Level = FeatureLevel.From((ushort)dice.Below(FeatureLevel.Newest.Value + 2)) };
-            case 3: return list with { Losses = PlainMembers.DrawLosses(dice) };
+            case 3: return list with { Losses = PlainMembers.GenerateLosses(dice) };
             case 4: return list with { Removed = [.. list.Removed, new NodeId((uint)dice.Below(3))] };
             case 5: return list with { Members = [.. members.Select(member => member with { Role = (MembershipRole)dice.OneOf(0, 2, 3) })] };
             case 6: members[at] = members[at] with { Id = new NodeId((uint)dice.Below(3)) }; break;

@@ -28,27 +28,27 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
         new([.. membership.Members], membership.History, membership.Level, [.. membership.Losses.All], [.. membership.Removed], membership.IsInitial);
 
     /// <summary>Generates a valid configuration.</summary>
-    public static PlainMembers Draw(TestDice dice)
+    public static PlainMembers Generate(TestDice dice)
     {
         int roles = dice.OneOf(2, 5);
         while (true)
         {
             var list = new PlainMembers(
-                [.. dice.Nodes(NodesMax, dice.Between(1, 4)).Select(id => DrawMember(dice, id, roles))], DrawHistory(dice),
-                dice.OneOf(FeatureLevel.None, FeatureLevel.First), DrawLosses(dice), dice.Nodes(NodesMax, 6));
+                [.. dice.Nodes(NodesMax, dice.Between(1, 4)).Select(id => GenerateMember(dice, id, roles))], GenerateHistory(dice),
+                dice.OneOf(FeatureLevel.None, FeatureLevel.First), GenerateLosses(dice), dice.Nodes(NodesMax, 6));
             if (list.IsSound) return list;
         }
     }
 
-    public static HistoryId DrawHistory(TestDice dice) => new((ulong)dice.Below(3), (ulong)dice.Below(3), (ulong)dice.Below(3));
+    public static HistoryId GenerateHistory(TestDice dice) => new((ulong)dice.Below(3), (ulong)dice.Below(3), (ulong)dice.Below(3));
 
-    public static AcceptedLoss[] DrawLosses(TestDice dice) =>
+    public static AcceptedLoss[] GenerateLosses(TestDice dice) =>
         [.. Enumerable.Range(1, dice.OneOf(0, 0, 1, 2)).Select(term => new AcceptedLoss(term, new LogPosition(term, dice.Between(1, 9))))];
 
-    public static Incarnation DrawLife(TestDice dice) => new((uint)dice.Below(4), (uint)dice.Below(2), FeatureLevel.From((ushort)dice.OneOf(0, 1, 1, 1, 2)));
+    public static Incarnation GenerateIncarnation(TestDice dice) => new((uint)dice.Below(4), (uint)dice.Below(2), FeatureLevel.From((ushort)dice.OneOf(0, 1, 1, 1, 2)));
 
-    public static Member DrawMember(TestDice dice, NodeId id, int roles) => new(
-        id, (MembershipRole)dice.Below(roles), new NodeIdentity((ulong)dice.Below(3)), DrawLife(dice), (MemberAttributes)dice.OneOf(0, 0, 0, 1, 2, 4, 6),
+    public static Member GenerateMember(TestDice dice, NodeId id, int roles) => new(
+        id, (MembershipRole)dice.Below(roles), new NodeIdentity((ulong)dice.Below(3)), GenerateIncarnation(dice), (MemberAttributes)dice.OneOf(0, 0, 0, 1, 2, 4, 6),
         dice.OneIn(2) ? null : new string('a', dice.OneOf(1, 2, 3, AddressBytesMax)));
 
     public bool IsQuorum(Func<NodeId, bool> agrees) => 2 * Voters.Count(agrees) > Voters.Length && 2 * OldVoters.Count(agrees) > OldVoters.Length;

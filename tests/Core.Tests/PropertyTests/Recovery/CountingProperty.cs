@@ -35,7 +35,7 @@ internal sealed class CountingProperty
             new NodeId((uint)number), number > 3 && dice.Chance(0.5) ? MembershipRole.Learner : MembershipRole.Voter,
             Attributes: number == 3 && dice.Chance(0.7) ? MemberAttributes.Witness : default)))];
         var members = new Membership([Three.Members[0], .. _peers.Select(peer => peer.Member)], history: History);
-        RaftLog log = LogTree.LogOf(new LogTree(dice).DrawPath(), 0);
+        RaftLog log = LogTree.LogOf(new LogTree(dice).GeneratePath(), 0);
         _heldAtLastBeat = _firstIndex = log.LastIndex + 1;
         _node = new LoneNode(new RaftNode(Self, members, Options, new HardState(Term - 1, NodeId.None), log, dice.Fork(), TimeSpan.Zero));
     }

@@ -15,13 +15,13 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 internal sealed record CorruptedLog(Entry[] Path, int SnapshotIndex, Entry[][] Pieces)
 {
     /// <summary>Generates a log, mostly from one path that the nodes share.</summary>
-    public static CorruptedLog Draw(TestDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
+    public static CorruptedLog Generate(TestDice dice, LogTree tree, Entry[] common, int lengthMax, int pieces)
     {
-        Entry[] path = dice.Chance(0.75) ? common[..(dice.Chance(0.3) ? lengthMax : dice.Between(0, lengthMax))] : tree.DrawPath();
-        Entry[][] drawn = [.. Enumerable.Range(0, pieces).Select(_ => tree.DrawPiece(dice.Chance(0.8) ? common : tree.DrawPath(lengthMin: 1)))];
+        Entry[] path = dice.Chance(0.75) ? common[..(dice.Chance(0.3) ? lengthMax : dice.Between(0, lengthMax))] : tree.GeneratePath();
+        Entry[][] generated = [.. Enumerable.Range(0, pieces).Select(_ => tree.GeneratePiece(dice.Chance(0.8) ? common : tree.GeneratePath(lengthMin: 1)))];
         return new CorruptedLog(
             path, dice.Chance(0.6) ? 0 : dice.Between(0, path.Length),
-            [.. drawn.Where(piece => !LogTree.Has(path, piece[0].Position)).OrderBy(piece => piece[0].Index)]);
+            [.. generated.Where(piece => !LogTree.Has(path, piece[0].Position)).OrderBy(piece => piece[0].Index)]);
     }
 
     public bool Contains(LogPosition position) => position.Index >= SnapshotIndex && LogTree.Has(Path, position);

@@ -49,7 +49,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private GapProperty(TestDice dice, LogTree tree, Entry[] common, CorruptedLog own)
     {
         (_dice, _tree, _own) = (dice, tree, own);
-        _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => CorruptedLog.Draw(dice, tree, common, common.Length, dice.Between(0, 3)))];
+        _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => CorruptedLog.Generate(dice, tree, common, common.Length, dice.Between(0, 3)))];
         _mayBeFilled = dice.Chance(0.5) && own.Pieces[^1][0].Index > own.SnapshotIndex + 1;
         _end = _mayBeFilled ? own.Pieces[^1] : own.Pieces.MaxBy(piece => piece[^1].Position)!;
         _isWitness = dice.Chance(0.12);
@@ -72,8 +72,8 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         for (int start = 0; start < 8; start++)
         {
             Entry[] common = tree.Of(dice.Between(2, LogTree.Terms));
-            var own = CorruptedLog.Draw(dice, tree, common, common.Length / 2, dice.Between(2, 4));
-            for (int i = 0; i < 2; i++) own.Respond(DrawRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
+            var own = CorruptedLog.Generate(dice, tree, common, common.Length / 2, dice.Between(2, 4));
+            for (int i = 0; i < 2; i++) own.Respond(GenerateRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
             if (own.Pieces.Length > 0) new GapProperty(dice, tree, common, own).Run();
         }
     }
@@ -93,9 +93,9 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 
     public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => throw new NotSupportedException();
 
-    private static FillRequest DrawRequest(TestDice dice, LogTree tree)
+    private static FillRequest GenerateRequest(TestDice dice, LogTree tree)
     {
-        LogPosition anchor = LogTree.LastOf(tree.DrawPath(lengthMin: 1));
+        LogPosition anchor = LogTree.LastOf(tree.GeneratePath(lengthMin: 1));
         return new FillRequest(anchor, dice.Between(1, anchor.Index));
     }
 
@@ -164,7 +164,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         {
             bool wasFilling = _node.IsFilling && _given is null;
             Deliver(from, new StaleTerm(_node.Raft.Term + 1));
-            Deliver(from, DrawRequest(_dice, _tree));
+            Deliver(from, GenerateRequest(_dice, _tree));
             Pump();
             if (wasFilling) Holds(_node.IsFilling, "a new term does not end the filling");
             return;

@@ -26,11 +26,11 @@ internal static class JoiningProperty
         var tree = new LogTree(dice, namesMembers: true);
         for (int attempt = 0; attempt < 24; attempt++)
         {
-            Entry[] path = tree.DrawPath();
+            Entry[] path = tree.GeneratePath();
             Snapshot[] snapshots =
             [
                 .. Enumerable.Range(0, dice.Between(0, 3))
-                    .Select(_ => new Snapshot(dice.Chance(0.5) ? path[..dice.Between(0, path.Length)] : tree.DrawPath(), IsCorrupted: dice.Chance(0.15)))
+                    .Select(_ => new Snapshot(dice.Chance(0.5) ? path[..dice.Between(0, path.Length)] : tree.GeneratePath(), IsCorrupted: dice.Chance(0.15)))
                     .Where(snapshot => snapshot.Path.Length > 0).DistinctBy(snapshot => snapshot.Path.Length)
                     .OrderByDescending(snapshot => snapshot.Path.Length),
             ];
@@ -38,14 +38,14 @@ internal static class JoiningProperty
 
             // A log starts after an index only if that index is committed, so no snapshot has a different entry there.
             if (snapshots.Any(snapshot => snapshot.Path.Length == dropped && !LogTree.Has(path, snapshot.Id.Last))) continue;
-            Start(DrawFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, isOnlyVoter: dice.Chance(0.2));
+            Start(GenerateFinding(dice, tree, path, dropped), path, path[dropped..], snapshots, isOnlyVoter: dice.Chance(0.2));
         }
     }
 
-    private static LogRecovery DrawFinding(TestDice dice, LogTree tree, Entry[] path, int dropped)
+    private static LogRecovery GenerateFinding(TestDice dice, LogTree tree, Entry[] path, int dropped)
     {
         var reason = (RecoveryReason)dice.OneOf(0, 0, 0, 0, 0, 1, 2, 2, 2, 3);
-        Entry[][]? pieces = reason == RecoveryReason.Damaged && dice.Chance(0.8) ? [tree.DrawPiece(tree.DrawPath(lengthMin: 1))] : null;
+        Entry[][]? pieces = reason == RecoveryReason.Damaged && dice.Chance(0.8) ? [tree.GeneratePiece(tree.GeneratePath(lengthMin: 1))] : null;
         return new LogRecovery(
             new HardState(dice.Between(LogTree.LastOf(path).Term, LogTree.Terms), LoneNode.Self), LogTree.LastOf(path), IsNew: false, TornBytes: 0, reason,
             Damage: reason == RecoveryReason.Damaged ? "the log is damaged" : "", Pieces: pieces, MayBeFilled: pieces is not null && dice.Chance(0.8),

@@ -81,14 +81,14 @@ internal sealed class LogTree
     public LogPosition Before(LogPosition entry) => At(Of(entry.Term), entry.Index - 1);
 
     /// <summary>Any path; it may be empty if <paramref name="lengthMin"/> is 0.</summary>
-    public Entry[] DrawPath(int lengthMin = 0, long termMax = Terms)
+    public Entry[] GeneratePath(int lengthMin = 0, long termMax = Terms)
     {
         Entry[] log = Of(_dice.Between(1, termMax));
         return _dice.Chance(0.3) ? log : log[.._dice.Between(lengthMin, log.Length)];
     }
 
     /// <summary>A few consecutive entries of a path, at least one.</summary>
-    public Entry[] DrawPiece(Entry[] path)
+    public Entry[] GeneratePiece(Entry[] path)
     {
         int first = _dice.Between(0, path.Length - 1);
         return path[first..Math.Min(path.Length, first + _dice.Between(1, 4))];

@@ -50,8 +50,8 @@ internal sealed class LossProperty
         _recoveringShare = _isYoung ? 0.2 : dice.OneOf(0.2, 0.7, 1);
         _reason = dice.Chance(0.6) ? RecoveryReason.UnsyncedLost : (RecoveryReason)dice.OneOf(0, 2, 2, 2, 3, 3);
         bool isInitial = dice.Chance(_isYoung ? 0.3 : 0.05);
-        Member[] members = [.. Enumerable.Range(1, dice.Between(2, 5)).Select(number => DrawMember(new NodeId((uint)number), isInitial))];
-        _peers = [.. members.Select(_ => DrawPeer())];
+        Member[] members = [.. Enumerable.Range(1, dice.Between(2, 5)).Select(number => GenerateMember(new NodeId((uint)number), isInitial))];
+        _peers = [.. members.Select(_ => GeneratePeer())];
         var atSnapshot = new Membership(members, isInitial);
         _mayCampaign = members[0] is { IsVoter: true, IsWitness: false };
         List<Entry> log = [.. Enumerable.Range(1, dice.Between(0, 3)).Select(index => new Entry(new LogPosition(2, index), EntryKind.Noop, default))];
@@ -103,17 +103,17 @@ internal sealed class LossProperty
         }
     }
 
-    private Member DrawMember(NodeId id, bool isInitial) => new(
+    private Member GenerateMember(NodeId id, bool isInitial) => new(
         id, id == Leader || _dice.Chance(0.75) ? MembershipRole.Voter : MembershipRole.Learner, isInitial ? default : DirectoryOf(id),
         Attributes: id == Self && _dice.Chance(0.1) ? MemberAttributes.Witness : MemberAttributes.None);
 
-    private LogPosition DrawLast() => _isYoung && _dice.Chance(0.8) ? default : new LogPosition(_dice.OneOf(1, 2, 2, 2, 3), _dice.Between(1, 4));
+    private LogPosition GenerateLast() => _isYoung && _dice.Chance(0.8) ? default : new LogPosition(_dice.OneOf(1, 2, 2, 2, 3), _dice.Between(1, 4));
 
-    private RecoveryNotice? DrawPeer()
+    private RecoveryNotice? GeneratePeer()
     {
         if (_dice.Chance(0.2)) return null;
         var reason = (RecoveryReason)(_dice.Chance(_recoveringShare) ? _dice.OneOf(1, 1, 1, 1, 1, 2, 2, 3) : 0);
-        return new RecoveryNotice(TermAtStart, RecoveryStep.Answer, 0, DrawLast(), reason, KnowsLeader: _dice.Chance(0.1), MayLead: _dice.Chance(0.8));
+        return new RecoveryNotice(TermAtStart, RecoveryStep.Answer, 0, GenerateLast(), reason, KnowsLeader: _dice.Chance(0.1), MayLead: _dice.Chance(0.8));
     }
 
     private void Step()
@@ -124,7 +124,7 @@ internal sealed class LossProperty
         {
             case < 5: Poll(); break;
             case < 7: WaitLong(); break;
-            case < 10: _peers[peer] = _dice.Chance(0.4) ? null : DrawPeer(); break;
+            case < 10: _peers[peer] = _dice.Chance(0.4) ? null : GeneratePeer(); break;
             case < 12: Respond(peer, _dice.Between(Math.Max(1, _poll.Asked - 3), _poll.Asked + 1)); break;
             case < 14: RequestAcceptLoss(); break;
             case < 16: AskForVote(); break;
@@ -261,7 +261,7 @@ internal sealed class LossProperty
 
     private void AskForVote()
     {
-        LogPosition last = _dice.Chance(0.5) && Required != default ? Required : DrawLast();
+        LogPosition last = _dice.Chance(0.5) && Required != default ? Required : GenerateLast();
         var request = new VoteRequest(Raft.Term + 1, last, LeadershipTransfer: false, DirectoryOf(Leader), Raft.Identity);
         _node.Pass(() => Raft.OnVoteRequest(Leader, request, _node.Now));
         VoteResponse vote = _node.Output.Sent<VoteResponse>().FirstOrDefault().Message;
@@ -283,7 +283,7 @@ internal sealed class LossProperty
 
     private void HearWitness()
     {
-        var notice = new RecoveryNotice(Raft.Term, RecoveryStep.Witnessed, 0, DrawLast(), RecoveryReason.None, KnowsLeader: false, MayLead: false);
+        var notice = new RecoveryNotice(Raft.Term, RecoveryStep.Witnessed, 0, GenerateLast(), RecoveryReason.None, KnowsLeader: false, MayLead: false);
         _node.Pass(() => Raft.OnRecoveryNotice(Leader, notice, _node.Now));
         WitnessEvent[] due = Raft.Leader.IsNone && notice.Last > _last ? [new WitnessEvent(WitnessStage.Ahead, Leader, notice.Last.Index)] : [];
         SameList("what is told of a witness", due, _node.Output.Events.OfType<WitnessEvent>());

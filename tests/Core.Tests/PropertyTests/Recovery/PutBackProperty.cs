@@ -25,7 +25,7 @@ internal static class PutBackProperty
 
     private static void Attempt(TestDice dice, LogTree tree)
     {
-        Entry[] held = tree.DrawPath(), whole = tree.DrawPath(lengthMin: 1);
+        Entry[] held = tree.GeneratePath(), whole = tree.GeneratePath(lengthMin: 1);
         int snapshotIndex = dice.Chance(0.6) ? 0 : dice.Between(0, held.Length), shared = LogTree.Shared(held, whole);
         int first = dice.Between(1, dice.Chance(0.8) ? Math.Min(shared + 1, whole.Length) : whole.Length);
         bool touches = first > snapshotIndex && first <= held.Length + 1;

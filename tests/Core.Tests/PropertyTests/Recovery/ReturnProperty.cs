@@ -49,8 +49,8 @@ internal sealed class ReturnProperty
     {
         _dice = dice;
         _tree = new LogTree(dice);
-        _reign = DrawReign(dice.Between(1, LogTree.Terms));
-        _log = _tree.DrawPath(termMax: _reign.Term);
+        _reign = GenerateLeaderTerm(dice.Between(1, LogTree.Terms));
+        _log = _tree.GeneratePath(termMax: _reign.Term);
         _snapshotIndex = dice.Chance(0.5) ? 0 : dice.Between(0, _log.Length);
         long remembered = dice.Chance(0.4) ? 0 : dice.Between(_snapshotIndex, _log.Length);
         _committed = Math.Max(_snapshotIndex, remembered);
@@ -94,12 +94,12 @@ internal sealed class ReturnProperty
         return new Membership([own, .. Three.Members[1..]], history: History);
     }
 
-    private Reign DrawReign(long term)
+    private Reign GenerateLeaderTerm(long term)
     {
         var leader = new NodeId((uint)_dice.Between(2, 3));
         AcceptedLosses losses = default;
         for (int count = _dice.OneOf(0, 0, 1, 2); count > 0; count--)
-            losses = losses.With(new AcceptedLoss(_dice.Between(1, term), LogTree.LastOf(_tree.DrawPath())));
+            losses = losses.With(new AcceptedLoss(_dice.Between(1, term), LogTree.LastOf(_tree.GeneratePath())));
         return new Reign(term, leader, StampOf(leader) with { History = History with { Branch = (ulong)_dice.Between(1, 2) }, Losses = losses });
     }
 
@@ -242,7 +242,7 @@ internal sealed class ReturnProperty
 
     private void BeginTerm()
     {
-        _reign = DrawReign(_reign.Term + 1);
+        _reign = GenerateLeaderTerm(_reign.Term + 1);
         _node.Pass(() => Raft.OnStaleTerm(_reign.Leader, new StaleTerm(_reign.Term), _node.Now));
     }
 

@@ -103,7 +103,7 @@ internal sealed class ApplierProperty
         if (kind == EntryKind.Membership) _branch = (ulong)_dice.Below(1000);
         byte[] payload = kind switch
         {
-            EntryKind.Command => DrawEnvelope(),
+            EntryKind.Command => GenerateEnvelope(),
             EntryKind.Membership =>
                 new PlainMembers([new Member(new NodeId(1), MembershipRole.Voter)], new HistoryId(0, 1, _branch), default, [], []).ToBytes(),
             _ => [],
@@ -131,7 +131,7 @@ internal sealed class ApplierProperty
     }
 
     /// <summary>Generates an envelope, often with the previous command or one that differs from it in one bit.</summary>
-    private byte[] DrawEnvelope()
+    private byte[] GenerateEnvelope()
     {
         byte[] key = _dice.Bytes(1, 3);
         _command = _dice.Below(12) switch

@@ -24,7 +24,7 @@ internal static class RoundTripProperty
         var dice = new TestDice(random);
         for (int round = 0; round < Rounds; round++)
         {
-            Pair pair = DrawLeaf(dice);
+            Pair pair = GenerateLeaf(dice);
             int depth = pair.Written is int && pair.Path is null && dice.OneIn(4) ? NestingMax + dice.Between(-1, 0) : dice.Below(3);
 
             // A value nested this deeply may be a cycle.
@@ -58,7 +58,7 @@ internal static class RoundTripProperty
             throw new XunitException($"a converter throws {failure.GetType().Name}, and the value is: {thrown?.Message ?? "taken"}");
     }
 
-    private static Pair DrawLeaf(TestDice dice)
+    private static Pair GenerateLeaf(TestDice dice)
     {
         (int left, int right) = (dice.Below(2), dice.Below(2));
         string? path = left == right ? null : "";

@@ -43,8 +43,8 @@ internal static class ValueCopierProperty
         var dice = new TestDice(random);
         for (int round = 0; round < Rounds; round++)
         {
-            if (dice.OneIn(2)) DrawPlain(dice);
-            else DrawRecord(dice);
+            if (dice.OneIn(2)) GeneratePlain(dice);
+            else GenerateRecord(dice);
         }
     }
 
@@ -61,13 +61,13 @@ internal static class ValueCopierProperty
     private static void Check<T>(TestDice dice, T value) =>
         Check(value, dice.OneIn(2) ? 0 : dice.Below(Options.Length), dice.Among(Enum.GetValues<JsonStrictness>()), isNative: dice.OneIn(4));
 
-    private static void DrawPlain(TestDice dice)
+    private static void GeneratePlain(TestDice dice)
     {
         long bits = dice.OneOf(0, -1, long.MinValue, long.MaxValue, dice.Below(1000), dice.Bits(), -dice.Bits());
         long ticks = dice.OneOf(0, DateTime.MaxValue.Ticks, dice.Bits() % DateTime.MaxValue.Ticks);
-        Action[] draws =
+        Action[] generators =
         [
-            () => Check(dice, DrawText(dice)),
+            () => Check(dice, GenerateText(dice)),
             () => Check(dice, (char)bits),
             () => Check(dice, new Pair<long, Int128>(bits, (Int128)bits << 64)),
             () => Check(dice, new decimal(dice.OneOf(0, 100, (int)bits), dice.OneOf(0, (int)(bits >> 32)), dice.OneOf(0, -1), dice.OneIn(2), (byte)dice.Below(29))),
@@ -80,14 +80,14 @@ internal static class ValueCopierProperty
             () => Check(dice, new DateTimeOffset(ticks, TimeSpan.FromMinutes(dice.Below(841) * (ticks < TimeSpan.TicksPerDay ? -1 : 1)))),
             () => Check(dice, dice.OneIn(4) ? null : (Color?)dice.Below(5)),
         ];
-        dice.Among(draws)();
+        dice.Among(generators)();
     }
 
-    private static void DrawRecord(TestDice dice)
+    private static void GenerateRecord(TestDice dice)
     {
-        (int number, string text) = (dice.Below(3), DrawText(dice));
+        (int number, string text) = (dice.Below(3), GenerateText(dice));
         decimal amount = dice.OneOf(0m, 0.00m, 1.5m);
-        Action[] draws =
+        Action[] generators =
         [
             () => Check(dice, new Pair<string, ImmutableArray<Line>>(text, number == 0 ? default : [new(text, amount), null!])),
             () => Check(dice, ImmutableList.Create<Line>(number == 0 ? new Heir(text, amount) : new Line(text, amount))),
@@ -110,10 +110,10 @@ internal static class ValueCopierProperty
             () => Check(dice, new Pair<int, ImmutableSortedSet<string>>(number, ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase, "a"))),
             () => Check(dice, Enumerable.Range(0, dice.OneOf(0, 1, 300)).Aggregate(new Link(0, null), (next, place) => new Link(place, next))),
         ];
-        dice.Among(draws)();
+        dice.Among(generators)();
     }
 
-    private static string DrawText(TestDice dice) => dice.OneIn(8) ? null! : string.Concat(Enumerable.Range(0, dice.Below(5)).Select(_ => dice.Among(Texts)));
+    private static string GenerateText(TestDice dice) => dice.OneIn(8) ? null! : string.Concat(Enumerable.Range(0, dice.Below(5)).Select(_ => dice.Among(Texts)));
 
     /// <summary>Caches formats, because creating one takes milliseconds.</summary>
     private static class Formats<T>

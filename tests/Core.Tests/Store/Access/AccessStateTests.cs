@@ -35,7 +35,7 @@ public sealed class AccessStateTests
         for (long index = 1; index <= 5000; index++)
         {
             AccessState before = state;
-            state = state.After(Draw(ref random), index, out _);
+            state = state.After(Generate(ref random), index, out _);
             if (state == before) continue;
             var fields = new FieldReader(state.Bytes);
             AccessState loaded = AccessState.Read(fields);
@@ -84,7 +84,7 @@ public sealed class AccessStateTests
             state.After(new(AccessAction.GrantPermission, Role: "r") { Keys = KeyRange.Key(new byte[keyBytes]), Access = KeyAccess.Read }, 2, out status);
     }
 
-    private static AccessCommand Draw(ref DeterministicRandom random) =>
+    private static AccessCommand Generate(ref DeterministicRandom random) =>
         new((AccessAction)random.Next(11), Names[random.Next(Names.Length)], Names[random.Next(Names.Length)])
         {
             Keys = KeyRange.Key(new[] { (byte)(1 + random.Next(3)) }),

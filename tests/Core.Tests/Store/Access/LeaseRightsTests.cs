@@ -31,13 +31,13 @@ public sealed class LeasePermissionTests
             List<KeyRange> ranges = [];
             for (long i = random.Next(6); i >= 0; i--)
             {
-                (byte[] start, byte[] end) = (Draw(ref random), Draw(ref random));
+                (byte[] start, byte[] end) = (Generate(ref random), Generate(ref random));
                 KeyRange range = random.Next(6) switch { 0 => KeyRange.Key(start), 1 => KeyRange.From(start), 2 => KeyRange.Prefix(start), _ => KeyRange.Between(start, end) };
                 if (range.Contains(start)) ranges.Add(range);
             }
 
             List<byte[]> keys = [];
-            for (long i = random.Next(7); i > 0; i--) keys.Add(Draw(ref random));
+            for (long i = random.Next(7); i > 0; i--) keys.Add(Generate(ref random));
             bool expected = keys.TrueForAll(key => ranges.Exists(range => range.Contains(key)));
             Assert.Equal(expected, Writer(ranges).MayRun(Renewal.Encode().Span, LeaseOf(keys)));
             results.Add(expected);
@@ -46,7 +46,7 @@ public sealed class LeasePermissionTests
         Assert.Equal(2, results.Count);
     }
 
-    private static byte[] Draw(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
+    private static byte[] Generate(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
 
     private static UserPermissions Writer(IEnumerable<KeyRange> ranges) =>
         new(isRoot: false, [new StoreRole("writer", [.. ranges.Select(static keys => new KeyPermission(keys, KeyAccess.Write))])]);

@@ -29,20 +29,20 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         bool needsLease = kind is CallKind.LeasedPut or CallKind.Renew or CallKind.LeaseKeys or CallKind.Revoke;
         Call call = NewCall(needsLease && _grant is null ? CallKind.Grant : kind);
         if (needsLease && _grant is not null) call = call with { Lease = _grant.Lease, Duration = _grant.Duration };
-        Requests draw = new(random, call.Number, observer);
+        Requests generator = new(random, call.Number, observer);
         ReadConsistency consistency = cheats ? Consistency.Eventual : random.Next(3) == 0 ? Consistency.Lease : Consistency.Linearizable;
         return call.Kind switch
         {
-            CallKind.Get => GetAsync(call, draw.AnyKey(), consistency),
-            CallKind.Range => RangeAsync(call, draw.Interval(), draw.Options() with { Consistency = consistency }),
-            CallKind.PastRange => RangeAsync(call, draw.Interval(), draw.Options() with { Revision = draw.PastRevision() }),
-            CallKind.EventualRange => RangeAsync(call, draw.Interval(), draw.Options() with { Consistency = Consistency.Eventual }),
-            CallKind.ReadingTxn => CommitAsync(call, draw.Transaction(writes: false), consistency),
-            CallKind.Put => PutAsync(random.Next(2) == 0 ? draw.HotKey() : Requests.ColdKey(random.Next(Requests.ColdKeys))),
-            CallKind.Delete => DeleteAsync(call, draw.UnleasedKey()),
-            CallKind.Swap => SwapAsync(call, draw.UnleasedKey(), draw),
-            CallKind.Txn => CommitAsync(call, draw.Transaction(writes: true)),
-            CallKind.LeasedPut => CommitAsync(call, Txn.Do(Txn.Put(draw.LeasedKey(), draw.ValueFor(""), new PutOptions { Lease = call.Lease }))),
+            CallKind.Get => GetAsync(call, generator.AnyKey(), consistency),
+            CallKind.Range => RangeAsync(call, generator.Interval(), generator.Options() with { Consistency = consistency }),
+            CallKind.PastRange => RangeAsync(call, generator.Interval(), generator.Options() with { Revision = generator.PastRevision() }),
+            CallKind.EventualRange => RangeAsync(call, generator.Interval(), generator.Options() with { Consistency = Consistency.Eventual }),
+            CallKind.ReadingTxn => CommitAsync(call, generator.Transaction(writes: false), consistency),
+            CallKind.Put => PutAsync(random.Next(2) == 0 ? generator.HotKey() : Requests.ColdKey(random.Next(Requests.ColdKeys))),
+            CallKind.Delete => DeleteAsync(call, generator.UnleasedKey()),
+            CallKind.Swap => SwapAsync(call, generator.UnleasedKey(), generator),
+            CallKind.Txn => CommitAsync(call, generator.Transaction(writes: true)),
+            CallKind.LeasedPut => CommitAsync(call, Txn.Do(Txn.Put(generator.LeasedKey(), generator.ValueFor(""), new PutOptions { Lease = call.Lease }))),
             CallKind.Grant => GrantAsync(call with { Lease = call.Number, Duration = TimeSpan.FromSeconds(random.Next(2, 6)) }),
             CallKind.Renew => RecordAsync(call, async () => await Store.RenewLeaseAsync(call.Lease) is null ? NoLease : Done),
             CallKind.Revoke => RecordAsync(call, async () => await Store.RevokeLeaseAsync(call.Lease) ? Done : NoLease),
@@ -84,9 +84,9 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
         return new(true, result.Revision, [new(TxnResponseKind.Delete, []) { Deleted = result.Succeeded ? 1 : 0 }]);
     });
 
-    private Task<CallResponse> SwapAsync(Call call, string key, Requests draw)
+    private Task<CallResponse> SwapAsync(Call call, string key, Requests generator)
     {
-        (ReadOnlyMemory<byte>? expected, byte[] value) = (observer.Recent(key)?.Value, draw.ValueFor(key));
+        (ReadOnlyMemory<byte>? expected, byte[] value) = (observer.Recent(key)?.Value, generator.ValueFor(key));
         return RecordAsync(call, Txn.If(expected is { } known ? Txn.Value(key).Is(known) : Txn.Absent(key)).Then(Txn.Put(key, value)), async () =>
         {
             ConditionalResult result = await Store.CompareAndSwapAsync(Utf8(key), expected, value.AsMemory());

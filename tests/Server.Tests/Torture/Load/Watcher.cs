@@ -10,8 +10,8 @@ internal sealed class Watcher(History history, Observer observer, Random random)
     /// <summary>One watch, for some seconds or until its node ends it.</summary>
     public async Task WatchAsync(Link link, CancellationToken stop)
     {
-        Requests draw = new(random, 0, observer);
-        KeyRange keys = random.Next(4) == 0 ? KeyRange.Key(draw.HotKey()) : draw.Interval();
+        Requests generator = new(random, 0, observer);
+        KeyRange keys = random.Next(4) == 0 ? KeyRange.Key(generator.HotKey()) : generator.Interval();
         int filter = random.Next(6);
         KeyWatchOptions options = new()
         {

@@ -171,7 +171,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
         options = options with { IsForReading = _random.Chance(0.3), LifeKnown = (uint)_random.Next(2) };
         bool isMissed = !hasSegment && options is { LifeKnown: > 0, IsForReading: false };
         int changes = 0;
-        _disk.Faults = new DrawnDiskFaults(0) { Watcher = (_, _) => changes++ };
+        _disk.Faults = new RandomDiskFaults(0) { Watcher = (_, _) => changes++ };
         using var log = new WriteAheadLog(_disk, options);
         LogRecovery found = default;
         Exception? error = ErrorOf(() => found = log.Open(_ => { }));

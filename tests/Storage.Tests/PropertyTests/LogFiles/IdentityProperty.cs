@@ -20,7 +20,7 @@ internal sealed class IdentityProperty : IDisposable
     private const string File = "identity", AgainFile = "identity.again", NewFile = "identity.new";
 
     private readonly SimulatedDisk _disk;
-    private readonly DrawnDiskFaults _faults;
+    private readonly RandomDiskFaults _faults;
     private readonly DirectoryOwner _owner;
     private DeterministicRandom _random;
 
@@ -31,7 +31,7 @@ internal sealed class IdentityProperty : IDisposable
     private IdentityProperty(DeterministicRandom random)
     {
         _random = random;
-        _faults = new DrawnDiskFaults(_random.NextUInt64()) { FullShare = 0.3, Watcher = Watch };
+        _faults = new RandomDiskFaults(_random.NextUInt64()) { FullShare = 0.3, Watcher = Watch };
         _disk = new SimulatedDisk(_faults);
         _owner = new DirectoryOwner(new string('c', _random.Chance(0.2) ? DirectoryOwner.ClusterBytesMax : (int)_random.Next(9)), new NodeId(3));
     }
@@ -85,10 +85,10 @@ internal sealed class IdentityProperty : IDisposable
         _faults.Chance = _random.Next(2) * 0.1;
         byte[][] copies = ReadCopies();
         bool hasLog = _random.Chance(copies.Length > 0 ? 0.85 : 0.1), isOwn = _random.Chance(0.95);
-        (ulong drawn, uint nonce) = (_random.NextUInt64() | 1, (uint)_random.Between(1, uint.MaxValue));
+        (ulong generated, uint nonce) = (_random.NextUInt64() | 1, (uint)_random.Between(1, uint.MaxValue));
         DirectoryLife life = default;
         (DirectoryOwner owner, bool isOnlyVoter) = (isOwn ? _owner : _owner with { Node = new NodeId(4) }, _random.Chance(0.3));
-        Exception? error = Call(() => life = DirectoryIdentity.Begin(_disk, owner, hasLog, () => drawn, nonce, isOnlyVoter));
+        Exception? error = Call(() => life = DirectoryIdentity.Begin(_disk, owner, hasLog, () => generated, nonce, isOnlyVoter));
         bool isUnknown = hasLog && (copies.Length == 0 || IdentityOf(copies[0]) != IdentityOf(copies[^1]));
         if (isUnknown || (copies.Length > 0 && !isOwn))
         {
@@ -108,7 +108,7 @@ internal sealed class IdentityProperty : IDisposable
         {
             // If both copies have the same startup count, either may be used.
             uint starts = hasLog ? copies.Max(copy => U32(copy, StartsAt)) : 0;
-            byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(drawn)];
+            byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(generated)];
             byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (life.InLog, life.ProtectedMs)) ?? choices[0];
             CheckIncarnation(life, before, nonce, isRepaired: copies.Length == 1);
         }

@@ -17,7 +17,7 @@ internal static class MemoryLogProperty
         var due = new LogRecovery(default, default, IsNew: true, TornBytes: 0);
         for (long term = 1; term <= 20; term++)
         {
-            PersistBatch batch = Draw(ref random, term, Math.Max(1, due.DroppedBefore), entries);
+            PersistBatch batch = Generate(ref random, term, Math.Max(1, due.DroppedBefore), entries);
             log.Write(batch);
             entries.RemoveAll(entry => entry.Index < batch.DropBefore || entry.Index >= batch.TruncateFrom);
             entries.AddRange(batch.Entries);
@@ -39,7 +39,7 @@ internal static class MemoryLogProperty
         }
     }
 
-    private static PersistBatch Draw(ref DeterministicRandom random, long term, long first, List<Entry> entries)
+    private static PersistBatch Generate(ref DeterministicRandom random, long term, long first, List<Entry> entries)
     {
         var batch = new PersistBatch();
         long next = entries.Count > 0 ? entries[^1].Index + 1 : first;

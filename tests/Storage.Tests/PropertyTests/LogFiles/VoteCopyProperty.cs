@@ -22,7 +22,7 @@ internal sealed class VoteCopyProperty : IDisposable
     private const uint Life = 9;
 
     private readonly SimulatedDisk _disk = new();
-    private readonly DrawnDiskFaults _faults;
+    private readonly RandomDiskFaults _faults;
     private readonly HardStateFile _file;
     private readonly ulong _owner;
     private DeterministicRandom _random;
@@ -33,14 +33,14 @@ internal sealed class VoteCopyProperty : IDisposable
     {
         _random = random;
         _owner = (ulong)_random.Next(3);
-        _faults = new DrawnDiskFaults(_random.NextUInt64()) { FullShare = 1, Watcher = Count };
+        _faults = new RandomDiskFaults(_random.NextUInt64()) { FullShare = 1, Watcher = Count };
         _file = new HardStateFile(_disk, new NodeIdentity(_owner), Life);
     }
 
     public static void Run(DeterministicRandom random)
     {
         using var test = new VoteCopyProperty(random);
-        for (int round = 0; round < 6; round++) test.CheckReading(test.DrawFile());
+        for (int round = 0; round < 6; round++) test.CheckReading(test.GenerateFile());
         test.CheckWriting();
     }
 
@@ -80,12 +80,12 @@ internal sealed class VoteCopyProperty : IDisposable
         _wasDeleteRejected |= operation.Kind == DiskOperationKind.Delete && fault != DiskFaultKind.None;
     }
 
-    private VoteCopy DrawContent() => new(
+    private VoteCopy GenerateContent() => new(
         new HardState(_random.Between(1, 50), new NodeId((uint)_random.Next(3))), (byte)_random.Between(1, 5), (1L << 32) + _random.Next(999),
         (ulong)_random.Next(3), (uint)_random.Between(1, 99), _random.Next(2) * _random.Between(1, 99));
 
     /// <returns>The content of each half, or null for a half that is missing or flawed.</returns>
-    private Half?[] DrawFile()
+    private Half?[] GenerateFile()
     {
         byte[] bytes = new byte[2 * PlaceBytes];
         var halves = new Half?[4];
@@ -93,7 +93,7 @@ internal sealed class VoteCopyProperty : IDisposable
         Half half = default;
         for (int i = 0; i < length; i++)
         {
-            if (i % 2 == 0 || _random.Chance(0.3)) half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), DrawContent());
+            if (i % 2 == 0 || _random.Chance(0.3)) half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), GenerateContent());
             if (half.Says.Life % 10 == 0) half = half with { Says = half.Says with { Reach = LostReach } };
             halves[i] = half with { Says = half.Says with { Committed = i % 2 * half.Says.Committed } };
             Span<byte> target = bytes.AsSpan(i * HalfBytes, HalfBytes);
@@ -140,12 +140,12 @@ internal sealed class VoteCopyProperty : IDisposable
     private void CheckWriting()
     {
         // Uses a different file from the one that was read last. An earlier process may have failed to sync its name.
-        DrawFile();
+        GenerateFile();
         bool isNew = _disk.Shown().Count == 0;
         _disk.Faults = new FailingDirectory();
         if (_random.Chance(0.3)) Succeeds(_disk.SyncDirectory);
         _disk.Faults = _faults;
-        VoteCopy due = DrawContent() with { Owner = _owner, Life = Life };
+        VoteCopy due = GenerateContent() with { Owner = _owner, Life = Life };
         _faults.Chance = isNew ? 0.3 : 0;
         if (!Succeeds(() => _file.Open(due.Vote, (LogCompleteness)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
         {
@@ -176,7 +176,7 @@ internal sealed class VoteCopyProperty : IDisposable
             _cost = default;
             if (roll < 5)
             {
-                VoteCopy next = DrawChange(due, roll);
+                VoteCopy next = GenerateChange(due, roll);
                 price = (next == due && !isRejected ? 0 : 1, 0);
                 bool isWritten = TryWrite(next, due);
                 if (price.Writes > 0) (due, isUnsynced, isRejected) = isWritten ? (next, true, false) : (due, isUnsynced, true);
@@ -199,9 +199,9 @@ internal sealed class VoteCopyProperty : IDisposable
         }
     }
 
-    private VoteCopy DrawChange(VoteCopy due, long roll)
+    private VoteCopy GenerateChange(VoteCopy due, long roll)
     {
-        VoteCopy other = DrawContent();
+        VoteCopy other = GenerateContent();
         return roll switch
         {
             0 => due with { Standing = other.Standing },

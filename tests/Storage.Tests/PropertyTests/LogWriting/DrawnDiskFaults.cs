@@ -8,7 +8,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 /// Randomly fails operations that change a disk. I/O errors and full-disk errors tend to come in bursts. Renames and deletes are rare, so they
 /// fail more often.
 /// </summary>
-internal sealed class DrawnDiskFaults(ulong seed) : IDiskFaults
+internal sealed class RandomDiskFaults(ulong seed) : IDiskFaults
 {
     private DeterministicRandom _random = new(seed);
     private DiskFaultKind _last;
@@ -25,7 +25,7 @@ internal sealed class DrawnDiskFaults(ulong seed) : IDiskFaults
     public DiskFault Before(in DiskOperation operation)
     {
         if (!operation.IsMutation) return default;
-        _last = Chance == 0 ? DiskFaultKind.None : Draw(operation.Kind);
+        _last = Chance == 0 ? DiskFaultKind.None : Generate(operation.Kind);
         Watcher?.Invoke(operation, _last);
         if (_last == DiskFaultKind.None) return default;
 
@@ -33,7 +33,7 @@ internal sealed class DrawnDiskFaults(ulong seed) : IDiskFaults
         return new DiskFault(_last, (int)(operation.File == VoteCopy.File ? 256 * _random.Next(3) : _random.Next(operation.Length + 50)));
     }
 
-    private DiskFaultKind Draw(DiskOperationKind kind)
+    private DiskFaultKind Generate(DiskOperationKind kind)
     {
         // A rejected sync is fatal, and would end most incarnations.
         bool mayBeFull = kind is not (DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) || _random.Chance(0.15);

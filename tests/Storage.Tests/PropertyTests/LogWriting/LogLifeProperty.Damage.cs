@@ -46,7 +46,7 @@ internal sealed partial class LogLifeProperty
         Sync();
         _faults.Chance = _faultChance;
         if (_watch.HasLeftover || _watch.IsCopyInDoubt) return;
-        Corruption corruption = _random.Chance(0.2) ? DrawLostEnd() : DrawLostRecord();
+        Corruption corruption = _random.Chance(0.2) ? GenerateLostEnd() : GenerateLostRecord();
         if (corruption.Place is not { } place) return;
         Stop(_random.Chance(0.2) ? PowerLossPolicy.KeepEverything : null);
         _machine.IsThere |= _random.Chance(0.1);
@@ -74,7 +74,7 @@ internal sealed partial class LogLifeProperty
         Start(corruption);
     }
 
-    private Corruption DrawLostEnd()
+    private Corruption GenerateLostEnd()
     {
         int first = _journal.Count;
         for (long left = _random.Between(1, 4); left > 0 && _journal[first - 1].Role is not (JournalRole.Header or JournalRole.Drop); left--) first--;
@@ -82,7 +82,7 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <summary>Picks an entry or a vote that is followed by an entry, and by nothing that truncates the log or records other corruption.</summary>
-    private Corruption DrawLostRecord()
+    private Corruption GenerateLostRecord()
     {
         List<JournalRecord> choices = [];
         JournalRecord? next = null;

@@ -33,10 +33,10 @@ internal sealed partial class LogLifeProperty
         if (_tie.Through == NotClosed) _tie.Through = _journal.Last.Segment;
     }
 
-    private void DrawFreeBytes() => _watch.FreeBytes = _random.Chance(0.3) ? long.MaxValue
+    private void GenerateFreeBytes() => _watch.FreeBytes = _random.Chance(0.3) ? long.MaxValue
         : Pick(4L * _options.SegmentBytes, 2 * SuccessorBytes, 3 * SuccessorBytes, NewFileBytes, 1) + Pick(0, 0, 1, -1);
 
-    private long DrawDrop()
+    private long GenerateDrop()
     {
         long least = State.RestsBefore, next = State.Next;
         if (least > State.First) return least;
@@ -102,7 +102,7 @@ internal sealed partial class LogLifeProperty
 
     private void GiveBack()
     {
-        if (_random.Chance(0.3)) DrawFreeBytes();
+        if (_random.Chance(0.3)) GenerateFreeBytes();
         LogState state = State;
         bool hasRoom = _watch.FreeBytes >= NewFileBytes || _watch.CountFiles(".old") > 0;
         bool closesEarly = IsHeldBack && state is { First: > 1, Entries: [] } && hasRoom;

@@ -43,7 +43,7 @@ internal sealed partial class LogLifeProperty
         _acknowledged = Math.Min(_acknowledged, _journal.Count);
     }
 
-    private void DrawOptions()
+    private void GenerateOptions()
     {
         if (_options.Life == 0 || _random.Chance(0.25))
         {
@@ -62,7 +62,7 @@ internal sealed partial class LogLifeProperty
     /// <param name="corruption">The corruption that was injected since the log was last open.</param>
     private void Start(Corruption corruption)
     {
-        DrawOptions();
+        GenerateOptions();
         _term++;
         _watch = new WatchedLogDisk(_disk, _journal, _options) { FreeBytes = _watch.FreeBytes };
         LogState before = State;

@@ -25,7 +25,7 @@ internal sealed partial class LogLifeProperty
     /// <summary>The two commit indexes that the hard-state file may have, because a rejected batch may have begun a recovery.</summary>
     private (long Low, long High) _committed;
 
-    private PersistBatch DrawBatch()
+    private PersistBatch GenerateBatch()
     {
         var batch = new PersistBatch();
         HardState vote = State.Vote;
@@ -39,11 +39,11 @@ internal sealed partial class LogLifeProperty
         }
         else
         {
-            next = DrawDropAndCut(batch);
+            next = GenerateDropAndCut(batch);
         }
 
         long count = _random.Chance(batch.TruncateFrom is null && State.Gap is null ? 0.15 : 0.55) ? 0 : _random.Between(1, 3);
-        for (long left = count; left > 0; left--) batch.Add(DrawEntry(next++, count == 1 && batch.HardState is null));
+        for (long left = count; left > 0; left--) batch.Add(GenerateEntry(next++, count == 1 && batch.HardState is null));
         bool mayEnd = State.Recovery != RecoveryReason.None && (State.Gap is null || count > 0 || batch.TruncateFrom is not null);
         if (batch.Recovery is null && _random.Chance(mayEnd ? 0.3 : 0.02)) batch.Recovery = mayEnd ? RecoveryReason.None : RecoveryReason.Damaged;
         if (_random.Chance(0.4)) batch.Committed = _random.Between(Math.Max(0, next - 4), next);
@@ -51,9 +51,9 @@ internal sealed partial class LogLifeProperty
     }
 
     /// <returns>The index of the next entry.</returns>
-    private long DrawDropAndCut(PersistBatch batch)
+    private long GenerateDropAndCut(PersistBatch batch)
     {
-        if (_random.Chance(0.1)) batch.DropBefore = DrawDrop();
+        if (_random.Chance(0.1)) batch.DropBefore = GenerateDrop();
         long first = Math.Max(State.RestsBefore, batch.DropBefore ?? 0), next = Math.Max(State.Next, first);
         if (!_random.Chance(0.15)) return next;
         _term++;
@@ -69,7 +69,7 @@ internal sealed partial class LogLifeProperty
 
     /// <param name="index">The index of the entry.</param>
     /// <param name="isAlone">Whether the entry is the only record of its batch, so that it can be sized to end at a limit.</param>
-    private Entry DrawEntry(long index, bool isAlone)
+    private Entry GenerateEntry(long index, bool isAlone)
     {
         long length = _random.Next(Pick(40, 300, 300, 1500));
         if (isAlone && _random.Chance(_isLarge ? 0.9 : 0.4))

@@ -16,7 +16,7 @@ internal sealed partial class LogLifeProperty : IDisposable
     private const int NoteBytes = 16 * JournalRecord.HeadBytes, UnsyncedReachBytes = 1 << 20;
 
     private readonly SimulatedDisk _disk;
-    private readonly DrawnDiskFaults _faults;
+    private readonly RandomDiskFaults _faults;
     private readonly LogJournal _journal = new();
     private readonly MachineNote _machine = new();
     private readonly double _faultChance;
@@ -40,7 +40,7 @@ internal sealed partial class LogLifeProperty : IDisposable
     private LogLifeProperty(DeterministicRandom random)
     {
         _random = random;
-        _faults = new DrawnDiskFaults(_random.NextUInt64()) { FullShare = Pick(0.4, 0.7, 0.95) };
+        _faults = new RandomDiskFaults(_random.NextUInt64()) { FullShare = Pick(0.4, 0.7, 0.95) };
         _disk = new SimulatedDisk(_faults);
         _watch = new WatchedLogDisk(_disk, _journal, _options);
         _faultChance = Pick(0, 0.01, 0.025, 0.05);
@@ -86,7 +86,7 @@ internal sealed partial class LogLifeProperty : IDisposable
         switch (roll)
         {
             case < 11:
-                if (Drop(DrawDrop()) != Outcome.Ended && _random.Chance(0.5)) GiveBack();
+                if (Drop(GenerateDrop()) != Outcome.Ended && _random.Chance(0.5)) GiveBack();
                 break;
             case < 15:
                 GiveBack();
@@ -95,7 +95,7 @@ internal sealed partial class LogLifeProperty : IDisposable
                 Sync();
                 break;
             case < 33:
-                DrawFreeBytes();
+                GenerateFreeBytes();
                 break;
             case < 38 when !IsRotting:
                 if (roll < 35) Finish();
@@ -115,7 +115,7 @@ internal sealed partial class LogLifeProperty : IDisposable
                 break;
             default:
                 if (IsRotting && _random.Chance(0.2)) ScrubOnePass();
-                else Write(DrawBatch());
+                else Write(GenerateBatch());
                 break;
         }
 

@@ -9,7 +9,7 @@ using DEngine.Tests.Shared;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>The files of a random log history, written without the engine. The segments are short, so most records are at a boundary.</summary>
-internal sealed class DrawnSegments
+internal sealed class GeneratedSegments
 {
     private readonly TestDice _dice;
     private readonly Dictionary<long, long> _segmentOfEntry = [];
@@ -23,7 +23,7 @@ internal sealed class DrawnSegments
 
     /// <param name="dice">Generates the history.</param>
     /// <param name="wasCorrupted">Whether earlier startups may have found corruption and marked it.</param>
-    public DrawnSegments(TestDice dice, bool wasCorrupted)
+    public GeneratedSegments(TestDice dice, bool wasCorrupted)
     {
         _dice = dice;
         Rotate();

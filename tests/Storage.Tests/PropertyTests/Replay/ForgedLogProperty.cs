@@ -22,7 +22,7 @@ internal static class ForgedLogProperty
         var dice = new TestDice(random);
         for (int i = 0; i < Logs; i++)
         {
-            var log = new DrawnSegments(dice, wasCorrupted: false);
+            var log = new GeneratedSegments(dice, wasCorrupted: false);
             List<LogPart> read = log.Parts.FindAll(part => IsRead(log, part));
             List<LogPart> headers = read.FindAll(part => part.IsHeader && part != read[0]);
             LogPart part = headers.Count > 0 && dice.Chance(0.6) ? dice.Among(headers) : dice.Among(read);
@@ -35,11 +35,11 @@ internal static class ForgedLogProperty
         }
     }
 
-    private static bool IsRead(DrawnSegments log, LogPart part) =>
+    private static bool IsRead(GeneratedSegments log, LogPart part) =>
         log.Parts.Count(other => other.IsHeader && other.Sequence > part.Sequence) == log.Parts[^1].Sequence - part.Sequence;
 
     /// <returns>Words that the rejection must contain.</returns>
-    private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, DrawnSegments log, TestDice dice)
+    private static string ForgeHeader(byte[] bytes, LogPart header, LogPart before, GeneratedSegments log, TestDice dice)
     {
         // Without its header a segment can still show that the one before it ends too early.
         if (dice.Chance(0.15) && log.Parts[^1] != header && log.Parts.Remove(before))
@@ -92,7 +92,7 @@ internal static class ForgedLogProperty
         return rejection;
     }
 
-    private static void Check(DrawnSegments log, LogPart forged, string? rejection)
+    private static void Check(GeneratedSegments log, LogPart forged, string? rejection)
     {
         using var disk = new MemoryDisk();
         List<long> sequences = [.. log.PutOn(disk).Keys.Order()];

@@ -17,7 +17,7 @@ internal static class SegmentProperty
         var dice = new TestDice(random);
         for (int i = 0; i < Logs; i++)
         {
-            var log = new DrawnSegments(dice, wasCorrupted: dice.Chance(0.4));
+            var log = new GeneratedSegments(dice, wasCorrupted: dice.Chance(0.4));
             long reach = Math.Max(log.OpenedAt, dice.OneOf(0, 0, log.End, dice.Among(log.Parts).Address));
             int repairBytesMax = Corrupt(log.Parts, dice);
             using var disk = new MemoryDisk();
