@@ -27,5 +27,5 @@ internal enum Advice : byte
     AwaitLeader,
 
     /// <summary>The disk is full. Delete keys and compact, or free other space on the disk.</summary>
-    MakeRoom,
+    FreeDiskSpace,
 }

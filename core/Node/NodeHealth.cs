@@ -31,8 +31,8 @@ internal readonly record struct NodeHealth
     public Advice Advice => HasDigestMismatch ? Advice.StartAllNodes : Standing switch
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
-        DirectoryStanding.Member => IsDiskFull ? Advice.MakeRoom : Advice.None,
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksSpaceForState || (IsCatchingUp && IsDiskFull) => Advice.MakeRoom,
+        DirectoryStanding.Member => IsDiskFull ? Advice.FreeDiskSpace : Advice.None,
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksSpaceForState || (IsCatchingUp && IsDiskFull) => Advice.FreeDiskSpace,
         DirectoryStanding.Replaced => Advice.Replace,
         DirectoryStanding.OlderImage or DirectoryStanding.Abandoned or DirectoryStanding.OtherCluster => Advice.ResetAndReplace,
         DirectoryStanding.Removed => Advice.Join,

@@ -47,7 +47,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
         switch (advice)
         {
             case Advice.ResetAndReplace:
-            case Advice.MakeRoom when HasMissedDeletions(node):
+            case Advice.FreeDiskSpace when HasMissedDeletions(node):
                 world.Empty(node);
                 Note($"reset {node.Id}");
                 break;
@@ -58,12 +58,12 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
             case Advice.RestoreMajority:
                 RestoreMajority();
                 break;
-            case Advice.MakeRoom when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState:
+            case Advice.FreeDiskSpace when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState:
                 // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
                 node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
                 Note($"enlarged the volume of {node.Id}");
                 break;
-            case Advice.MakeRoom:
+            case Advice.FreeDiskSpace:
                 values.DeleteHalfAndCompact();
                 Note(Deleted);
                 break;

@@ -412,7 +412,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     /// <summary>Makes a disk full, either for a while or for one write, part of which has already been written when it is rejected.</summary>
     private void GenerateDiskFullFault(int node, int count, TimeSpan duration, ref DeterministicRandom random)
     {
-        long room = random.Next(3) switch
+        long freeSpace = random.Next(3) switch
         {
             0 => 0,
             1 => random.Between(0, 512),
@@ -429,7 +429,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
 
         if (plan.Faults.SparesProcesses || random.Chance(0.5))
         {
-            world.Perform(new DiskFullStep(node, room, duration));
+            world.Perform(new DiskFullStep(node, freeSpace, duration));
             return;
         }
 

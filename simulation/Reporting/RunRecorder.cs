@@ -99,7 +99,7 @@ internal sealed class RunRecorder : IWorldWatcher
         EventKind.RequestArrives or EventKind.WireGreets => RowKind.Request,
         EventKind.Restart => RowKind.Start,
         EventKind.SnapshotStep or EventKind.SnapshotResult or EventKind.SnapshotScrub or EventKind.ArchiveResponds => RowKind.Snapshot,
-        EventKind.ClockHeals or EventKind.RoomAgain => RowKind.Mended,
+        EventKind.ClockHeals or EventKind.DiskSpaceRestored => RowKind.Mended,
         _ => throw new InvalidOperationException($"{happened} does not happen to a node"),
     };
 }

@@ -227,7 +227,7 @@ internal sealed partial class SimulatedWorld
                 SetClockRate(_nodes[happened.Number], _nodes[happened.Number].Clock.NominalRate);
                 Watcher?.OnNode(Queue.Now, _nodes[happened.Number], happened.Kind);
                 break;
-            case EventKind.RoomAgain:
+            case EventKind.DiskSpaceRestored:
                 _nodes[happened.Number].Disk.CapacityBytes = _plan.Disk.CapacityBytes;
                 Watcher?.OnNode(Queue.Now, _nodes[happened.Number], happened.Kind);
                 break;

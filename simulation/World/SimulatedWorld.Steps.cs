@@ -145,8 +145,8 @@ internal sealed partial class SimulatedWorld
                 node.Hang(hang.Part, Queue.Now + hang.Duration);
                 return true;
             case DiskFullStep full:
-                node.LimitFreeSpace(full.Room);
-                Queue.After(full.Duration, new SimulationEvent(EventKind.RoomAgain, Number: node.Position));
+                node.LimitFreeSpace(full.FreeBytes);
+                Queue.After(full.Duration, new SimulationEvent(EventKind.DiskSpaceRestored, Number: node.Position));
                 return true;
             case BitRotStep bitRot:
                 node.CorruptSyncedData(bitRot.Where, bitRot.Bytes, bitRot.IsInValue);

@@ -42,7 +42,7 @@ internal enum EventKind : byte
     ClockHeals,
 
     /// <summary>The disk of node <c>Number</c> has free space again.</summary>
-    RoomAgain,
+    DiskSpaceRestored,
 
     /// <summary><c>Node</c> has finished a step of snapshot work.</summary>
     SnapshotStep,

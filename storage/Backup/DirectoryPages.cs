@@ -50,7 +50,7 @@ internal sealed class DirectoryPages : IDisposable
         applier.Publish();
         using (IPageWriting pages = Store.BeginSave(snapshotBytes: 0))
         {
-            while (pages.Step(isRoomShort: false)) { }
+            while (pages.Step(isSpaceLow: false)) { }
         }
 
         for (StoreJob? sweep = Store.BeginSweep(); sweep?.Step() == true;) { }
@@ -62,7 +62,7 @@ internal sealed class DirectoryPages : IDisposable
     {
         using SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Checkpoint(), level: level);
         using IPageWriting pages = Store.BeginSave(snapshotBytes: 0);
-        while (pages.Step(isRoomShort: false)) { }
+        while (pages.Step(isSpaceLow: false)) { }
         snapshots.MayUseReserve = true;
         snapshots.BeginWrite(capture.Last, capture.Level);
         foreach (byte[] listed in pages.Manifest()) snapshots.Write(SnapshotSection.Pages, listed);

@@ -37,10 +37,10 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     public long SpaceCheckedAt { get; set; }
 
     /// <summary>Whether this many bytes fit into the segment. A segment without records accepts any number.</summary>
-    public bool HasRoomFor(long bytes) => End.Offset + bytes + NoteBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
+    public bool HasSpaceFor(long bytes) => End.Offset + bytes + NoteBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
 
     /// <summary>Whether a control record of this many bytes fits into the segment.</summary>
-    public bool HasRoomForNote(long bytes) => End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
+    public bool HasSpaceForControlRecord(long bytes) => End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
 
     /// <summary>Appends records with a single write.</summary>
     /// <exception cref="DiskFullException">

@@ -137,7 +137,7 @@ public sealed partial class WriteAheadLog : ILogStorage
 
             // A truncation without new entries frees space, like a drop. And a node that starts on a full disk has to be able to record that it is recovering.
             bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
-            if (isNote ? !segment.HasRoomForNote(bytes) : !segment.HasRoomFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
+            if (isNote ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
             LeaveStandingFor(batch);
             LogExtent extent = Encode(batch, segment, bytes);
             Append(segment, isNote);
@@ -206,7 +206,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         try
         {
             long bytes = RecordHeader.TotalBytes(0);
-            if (!segment.HasRoomForNote(bytes)) segment = Rotate(segment);
+            if (!segment.HasSpaceForControlRecord(bytes)) segment = Rotate(segment);
             int dropped = CountDroppable(segment, index);
             long firstNeeded = dropped < _closed.Count ? _closed[dropped].Sequence : segment.Sequence;
 
@@ -343,7 +343,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         try
         {
             long bytes = 4 * RecordHeader.TotalBytes(0);
-            if (!segment.HasRoomForNote(bytes)) segment = Rotate(segment);
+            if (!segment.HasSpaceForControlRecord(bytes)) segment = Rotate(segment);
             _buffer.Begin(segment.End, _chain, _syncedThrough, bytes);
             if (firstSegment > 0) _buffer.Append(RecordKind.Drop, coveredBefore, firstSegment);
             _buffer.Append(RecordKind.Life, life.BootId, (long)life.Recovery);

@@ -51,7 +51,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     public static bool IsCleaningDue(PageVolume volume, PageOptions options) =>
         volume.Pages.Where(page => !volume.HasLostIn(page)).Sum(static page => page.Bytes - page.LiveBytes) > DeadBytesMax(volume.Pages.Sum(static page => page.LiveBytes), options);
 
-    public bool Step(bool isRoomShort)
+    public bool Step(bool isSpaceLow)
     {
         if (_notes is { } taken)
         {
@@ -60,13 +60,13 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             MarkMissing();
 
             // The tombstones of a large deletion may not fit. Writing some of them would leave the log no space for the compaction that drops them all.
-            if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, files.Options.Floors.LastSaves))
+            if (isSpaceLow && volume.UnwrittenBytes > 0 && !HasSpaceFor(volume.UnwrittenBytes, files.Options.Floors.LastSaves))
                 throw new DiskFullException($"Not enough disk space to write {volume.UnwrittenBytes} bytes to the store's page files.");
         }
 
-        if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.Floors.Saves))
+        if (volume.UnwrittenBytes > 0 && !isSpaceLow && !HasSpaceFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.Floors.Saves))
             throw new DiskFullException("Not enough disk space to write one of the store's page files: the remaining space is reserved for the log.");
-        if (volume.TryWriteNext() || TryClean(isRoomShort)) return true;
+        if (volume.TryWriteNext() || TryClean(isSpaceLow)) return true;
 
         // Make the page names durable before the checkpoint lists them (K7), including the pages of a restore or of a failed save.
         if (volume.Pages.Count > 0) SnapshotFiles.SyncDirectory(files.Disk);
@@ -91,19 +91,19 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         foreach (Page page in volume.Pages.Where(page => !names.Contains(PageName.Of(page.Number)))) page.IsCorrupted = true;
     }
 
-    private bool HasRoomFor(long bytes, long floor) => files.Disk.FreeBytes - floor >= bytes;
+    private bool HasSpaceFor(long bytes, long floor) => files.Disk.FreeBytes - floor >= bytes;
 
-    private bool TryClean(bool isRoomShort)
+    private bool TryClean(bool isSpaceLow)
     {
         if (volume.Pages.Count == 0) return false;
 
         // The space of cleaned pages is freed only by the checkpoint. So when disk space is short, all the cleaning of one save uses at most half of the space
         // that the checkpoint leaves.
-        long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
-        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsCorrupted && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
+        long free = files.Disk.FreeBytes, availableBytes = isSpaceLow ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsCorrupted && CanMove(page)) is { } flawed ? [flawed] : Victims(isSpaceLow, free, availableBytes);
         long bytes = victims.Sum(static page => page.LiveBytes);
         if (bytes == 0) return false;
-        if (bytes > room || _movedBytes >= _movedBytesMax)
+        if (bytes > availableBytes || _movedBytes >= _movedBytesMax)
         {
             // This checkpoint frees what has been moved, so the next save gets further.
             volume.WantsSave |= _movedBytes > 0;
@@ -147,24 +147,24 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     }
 
     /// <summary>
-    /// Selects adjacent pages to clean, whose live versions fit into one new page. They need no more than <paramref name="room"/>, unless every page with dead
+    /// Selects adjacent pages to clean, whose live versions fit into one new page. They need no more than <paramref name="availableBytes"/>, unless every page with dead
     /// bytes does.
     /// </summary>
-    private List<Page> Victims(bool isRoomShort, long free, long room)
+    private List<Page> Victims(bool isSpaceLow, long free, long availableBytes)
     {
         IReadOnlyList<Page> pages = volume.Pages;
         int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => CanMove(pages[at]))];
         long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
-        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : DeadBytesMax(live, files.Options)))
+        if (dead > (isSpaceLow ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : DeadBytesMax(live, files.Options)))
         {
             bool IsSparse(Page page) => LiveShareOf(page) <= (double)live / (live + dead);
-            int emptiest = sound.MinBy(at => (pages[at].LiveBytes > room || !IsSparse(pages[at]), LiveShareOf(pages[at])));
-            return Around(emptiest, room, page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
+            int emptiest = sound.MinBy(at => (pages[at].LiveBytes > availableBytes || !IsSparse(pages[at]), LiveShareOf(pages[at])));
+            return Around(emptiest, availableBytes, page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
         }
 
         int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && CanMove(pages[at - 1]));
         bool areMany = followers.Length > files.Options.Fill.Limits.Of(StepLimit.SmallPages, SmallPagesMax);
-        return areMany && Around(followers[^1], room, IsSmall) is [_, _, ..] small ? small : [];
+        return areMany && Around(followers[^1], availableBytes, IsSmall) is [_, _, ..] small ? small : [];
     }
 
     private bool CanMove(Page page) => !volume.HasLostIn(page) && !_unreadable.Contains(page);
@@ -172,7 +172,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
 
     /// <summary>Returns the page at a position and the adjacent pages that are worth moving, extending to the emptier side first.</summary>
-    private List<Page> Around(int position, long room, Func<Page, bool> isWorthMoving)
+    private List<Page> Around(int position, long availableBytes, Func<Page, bool> isWorthMoving)
     {
         IReadOnlyList<Page> pages = volume.Pages;
         (int first, int last, long bytes, int count) = (position, position, pages[position].LiveBytes, pages[position].LiveCount);
@@ -186,6 +186,6 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         return [.. pages.Take(first..(last + 1))];
 
         bool Fits(int at) => at >= 0 && at < pages.Count && pages[at] is var page
-            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, room) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && CanMove(page);
+            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, availableBytes) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && CanMove(page);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
     public IPieceFile CreateScratch(long expectedBytes)
     {
         string name = PageName.Scratch("image", ++_scratchFiles);
-        ThrowUnlessRoom(name, expectedBytes);
+        EnsureFreeSpace(name, expectedBytes);
         disk.Delete(name);
         disk.Create(name).Dispose();
         return new PieceFile(this, disk, name, portionBytes);
@@ -43,7 +43,7 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
 
     private static bool IsFailedRead(Exception failure) => failure is IOException or UnauthorizedAccessException or InvalidDataException;
 
-    private void ThrowUnlessRoom(string name, long bytes)
+    private void EnsureFreeSpace(string name, long bytes)
     {
         long free = disk.FreeBytes;
         if (free - reserveBytes < bytes) throw new DiskFullException(
@@ -90,7 +90,7 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
 
         public void Append(ReadOnlySpan<byte> piece)
         {
-            files.ThrowUnlessRoom(name, piece.Length);
+            files.EnsureFreeSpace(name, piece.Length);
             using IDiskFile file = Open();
             file.Write(_bytes, piece);
             _pieces.Add((_bytes, piece.Length, Crc32C.Compute(piece)));

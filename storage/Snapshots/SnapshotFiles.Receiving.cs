@@ -55,7 +55,7 @@ public sealed partial class SnapshotFiles
     {
         Invariant.Holds(_part is not null, "a snapshot is being received");
         Invariant.Holds(_partEnd + bytes.Length <= _partId.Bytes, "the received bytes do not exceed the snapshot's size", _partEnd, _partId.Bytes);
-        if (_partEnd == _partSynced) ThrowUnlessRoom(SnapshotName.Part(_partId), _partId.Bytes - _partEnd, reserve: 0);
+        if (_partEnd == _partSynced) EnsureFreeSpace(SnapshotName.Part(_partId), _partId.Bytes - _partEnd, reserve: 0);
         _part.Write(_partEnd, bytes);
         _partEnd += bytes.Length;
         SyncPortion(_part, ref _partSynced, _partEnd, ReceivedPortionBytes);

@@ -192,7 +192,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     {
         DropWrite();
         List<LogPosition> whole = isSmall ? [] : List();
-        if (!MayUseReserve) ThrowUnlessRoom(SnapshotName.New, whole.Count == 0 ? 0 : Identify(whole[^1]).Bytes, ReserveBytes);
+        if (!MayUseReserve) EnsureFreeSpace(SnapshotName.New, whole.Count == 0 ? 0 : Identify(whole[^1]).Bytes, ReserveBytes);
         _new = _disk.Create(SnapshotName.New);
         _newLast = last;
         _newChunks = 0;
@@ -217,7 +217,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         Invariant.Holds(_new is not null, "a snapshot is being written");
         int length = SnapshotFormat.ChunkHeaderBytes + piece.Length;
         Invariant.Holds(piece.Length <= SnapshotFormat.ChunkBytesMax, "a snapshot piece does not exceed the size that readers accept", piece.Length, length);
-        if (_newEnd == _newSynced && !MayUseReserve) ThrowUnlessRoom(SnapshotName.New, PortionBytes, ReserveBytes);
+        if (_newEnd == _newSynced && !MayUseReserve) EnsureFreeSpace(SnapshotName.New, PortionBytes, ReserveBytes);
         if (_chunk.Length < length) _chunk = new byte[Math.Max(length, _chunk.Length * 2)];
         Span<byte> chunk = _chunk.AsSpan(0, length);
         piece.CopyTo(chunk[SnapshotFormat.ChunkHeaderBytes..]);
@@ -366,7 +366,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// The number of bytes to leave free for the log. It is 0 for a snapshot that is being received, because the log gets no entries until that snapshot has
     /// arrived, and needs less space afterward.
     /// </param>
-    private void ThrowUnlessRoom(string name, long bytes, long reserve)
+    private void EnsureFreeSpace(string name, long bytes, long reserve)
     {
         long free = _disk.FreeBytes;
         if (free - reserve < bytes)

@@ -26,9 +26,9 @@ internal static class GappedLog
         byte[] garbage = new byte[random.Between(10, 400)];
         for (int at = 0; at < garbage.Length; at++) garbage[at] = (byte)random.Next(256);
         long end = segment != replay.Segments[^1] ? segment.End : replay.SyncedThrough.Sequence == segment.Sequence ? replay.SyncedThrough.Offset : 0;
-        long room = end - SegmentHeader.Bytes - garbage.Length;
-        if (room <= 0) return false;
-        disk.Poke(SegmentName.Of(segment.Sequence), SegmentHeader.Bytes + random.Next(room), garbage);
+        long freeSpace = end - SegmentHeader.Bytes - garbage.Length;
+        if (freeSpace <= 0) return false;
+        disk.Poke(SegmentName.Of(segment.Sequence), SegmentHeader.Bytes + random.Next(freeSpace), garbage);
         return true;
     }
 

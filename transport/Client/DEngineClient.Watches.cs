@@ -87,7 +87,7 @@ public sealed partial class DEngineClient
             // at the same time.
             if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
             rejectedSince ??= _clock.Now;
-            if (_clock.Now - rejectedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
+            if (_clock.Now - rejectedSince >= WatchPatience && (stream.FoundNoCapacity || request.Options.EndWhenStale))
                 throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been able to serve it"));
 
             // An authentication attempt that hit a limit has to be retried.
@@ -227,7 +227,7 @@ public sealed partial class DEngineClient
         public bool WasRejected { get; private set; }
 
         /// <summary>Whether the node had no free watch slot or no memory for the watch. It is set before the stream ends.</summary>
-        public bool FoundNoRoom { get; set; }
+        public bool FoundNoCapacity { get; set; }
 
         /// <summary>Whether the client has left the node that had no capacity. It is set before the stream ends.</summary>
         public bool GoesToAnotherNode { get; set; }
@@ -304,8 +304,8 @@ public sealed partial class DEngineClient
             lock (client._gate)
             {
                 if (!client._streams.Remove(message.Id)) return;
-                stream.FoundNoRoom = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
-                stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
+                stream.FoundNoCapacity = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
+                stream.GoesToAnotherNode = stream.FoundNoCapacity && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
                 stream.End(error, wasRejected: true);
                 if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }

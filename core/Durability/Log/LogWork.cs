@@ -30,16 +30,16 @@ public sealed class LogWork
     private readonly Queue<PersistBatch> _waiting = new();
     private readonly LogParts _parts = new();
     private readonly PersistBatch _part = new();
-    private readonly LogFreeSpace _room;
+    private readonly LogFreeSpace _freeSpace;
     private TimeSpan _retryAt;
     private TimeSpan _lookAt;
     private long _lastAdded;
     private long _triedDrop;
-    private long _madeRoomBefore;
+    private long _droppedForSpaceBefore;
     private long _cutTicket;
     private long _committed;
     private bool _isRejected;
-    private bool _isRejectedDespiteRoom;
+    private bool _isRejectedDespiteFreeSpace;
     private bool _isStopping;
     private bool _hasGivenUp;
 
@@ -52,10 +52,10 @@ public sealed class LogWork
         options.Validate();
         _storage = storage;
         _options = options;
-        _room = new LogFreeSpace(storage, options);
+        _freeSpace = new LogFreeSpace(storage, options);
 
         // Measure now, because the free space is reported as a metric and a follower may write nothing for a long time.
-        _room.Measure();
+        _freeSpace.Measure();
         _flush = new FlushSchedule(options.Flush);
         _scrub = new ScrubSchedule(options.Scrub, now);
     }
@@ -72,7 +72,7 @@ public sealed class LogWork
     /// Gets the device's free space at the last measurement, in bytes. It is 0 while the device rejects a write despite reporting ample space, as when it has
     /// no inodes left or a quota is exceeded. The node must not promise that deletions succeed in that case.
     /// </summary>
-    public long FreeBytes => _isRejected && _isRejectedDespiteRoom && _room.FreeBytes != long.MaxValue ? 0 : _room.FreeBytes;
+    public long FreeBytes => _isRejected && _isRejectedDespiteFreeSpace && _freeSpace.FreeBytes != long.MaxValue ? 0 : _freeSpace.FreeBytes;
 
     /// <summary>Gets whether there was no disk space for the next batch, or more commands would leave none for the next snapshot.</summary>
     public bool IsFull { get; private set; }
@@ -120,7 +120,7 @@ public sealed class LogWork
         Invariant.Holds(!_isStopping, "nothing is submitted to a log that is stopping");
         _lastAdded = batch.Ticket;
         _waiting.Enqueue(batch);
-        _room.OnAdded(batch);
+        _freeSpace.OnAdded(batch);
         if (_isRejected && (batch.TruncateFrom is not null || (batch.DropBefore is not null && FindDrop() > _triedDrop))) _retryAt = TimeSpan.MinValue;
     }
 
@@ -136,16 +136,16 @@ public sealed class LogWork
     public LogStep Step(TimeSpan now)
     {
         if (IsSyncDone || _flush.IsOverdue(now) || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
-        if (IsFull) _room.Measure();
+        if (IsFull) _freeSpace.Measure();
         if (now >= _lookAt)
         {
-            _room.MeasurePeriodically();
+            _freeSpace.MeasurePeriodically();
             _lookAt = now + (_options.FullRetryInterval * RetriesPerLook);
         }
 
         if (_waiting.Count == 0)
         {
-            LookForRoom(now);
+            CheckFreeSpace(now);
             return default;
         }
 
@@ -177,7 +177,7 @@ public sealed class LogWork
             Sync();
         }
 
-        LookForRoom(now);
+        CheckFreeSpace(now);
         return new LogStep(ticket, syncs, isRejected);
     }
 
@@ -248,12 +248,12 @@ public sealed class LogWork
     }
 
     /// <summary>Determines whether the log is now full, so that the node frees space with a snapshot and admits no more commands in the meantime.</summary>
-    private void LookForRoom(TimeSpan now)
+    private void CheckFreeSpace(TimeSpan now)
     {
-        _room.MeasureIfNeeded();
+        _freeSpace.MeasureIfNeeded();
 
         // The order matters: evaluating the free space first also asks a log that had a rejected write to release what space it can.
-        IsFull = _room.IsFull || _isRejected;
+        IsFull = _freeSpace.IsFull || _isRejected;
         if (IsFull) _retryAt = now + _options.FullRetryInterval;
     }
 
@@ -265,16 +265,16 @@ public sealed class LogWork
             PersistBatch part = _parts.Current;
             while (true)
             {
-                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes, batch.AddsNoData);
+                bool isAdmitted = _freeSpace.Admits(part, _parts.CurrentBytes, batch.AddsNoData);
                 if (isAdmitted && TryWritePart(part)) break;
-                _isRejectedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
-                if (!TryMakeRoom()) return false;
+                _isRejectedDespiteFreeSpace = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
+                if (!TryFreeSpace()) return false;
             }
 
             _flush.OnWritten(part, now);
             bytes += _parts.CurrentBytes;
-            _room.OnWritten(_parts.CurrentBytes);
-            if (part.DropBefore is not null) _room.Measure();
+            _freeSpace.OnWritten(_parts.CurrentBytes);
+            if (part.DropBefore is not null) _freeSpace.Measure();
             DroppedBefore = Math.Max(DroppedBefore, part.DropBefore ?? 0);
 
             // The entries after a closed gap are written only once the closing of the gap is durable.
@@ -340,7 +340,7 @@ public sealed class LogWork
         if (!TryWritePart(_part)) return false;
         _parts.Forget();
         _cutTicket = until;
-        _madeRoomBefore = 0;
+        _droppedForSpaceBefore = 0;
         _flush.OnWritten(_part, now);
         while (_waiting.Peek().Ticket < until) _waiting.Dequeue();
         return true;
@@ -348,16 +348,16 @@ public sealed class LogWork
 
     /// <summary>Executes the furthest waiting drop ahead of the batches that precede it.</summary>
     /// <returns>True if something was dropped, so that the write is worth retrying.</returns>
-    private bool TryMakeRoom()
+    private bool TryFreeSpace()
     {
         long drop = FindDrop();
         _triedDrop = Math.Max(_triedDrop, drop);
-        if (drop <= _madeRoomBefore) return false;
+        if (drop <= _droppedForSpaceBefore) return false;
         _part.Reset();
         _part.DropBefore = drop;
         if (!TryWritePart(_part)) return false;
-        _madeRoomBefore = drop;
-        _room.Measure();
+        _droppedForSpaceBefore = drop;
+        _freeSpace.Measure();
         DroppedBefore = Math.Max(DroppedBefore, drop);
         return true;
     }

@@ -189,7 +189,7 @@ public sealed class SnapshotWork(
                 Retain();
                 return null;
             case SnapshotRequest.MakeRoom:
-                MakeRoom();
+                FreeDiskSpace();
                 return null;
             default:
                 Invariant.Broken($"unknown request {request}");
@@ -224,7 +224,7 @@ public sealed class SnapshotWork(
 
     private void Retain() => storage.Retain(retainCount + _undecided.Count);
 
-    private void MakeRoom()
+    private void FreeDiskSpace()
     {
         if (_undecided.Count == 0) storage.MakeRoom();
     }
@@ -239,7 +239,7 @@ public sealed class SnapshotWork(
 
                 // An earlier process may have ended before it deleted an extra snapshot, and this save may need the space (S3).
                 storage.MayUseReserve = _saving.MayUseReserve;
-                if (_saving.MayUseReserve) MakeRoom();
+                if (_saving.MayUseReserve) FreeDiskSpace();
                 else Retain();
                 _isWritingPages = _saving.Pages is not null;
                 if (!_isWritingPages) BeginFile(_saving);
@@ -279,7 +279,7 @@ public sealed class SnapshotWork(
             // Delete the older snapshots, so that the next attempt can use their space.
             storage.DropWrite();
             EndSave();
-            MakeRoom();
+            FreeDiskSpace();
             return new SnapshotResult.NotSaved();
         }
         catch (CaptureFailedException unfit)
@@ -381,7 +381,7 @@ public sealed class SnapshotWork(
         }
         catch (DiskFullException)
         {
-            MakeRoom();
+            FreeDiskSpace();
             return new SnapshotResult.Stored(store.Snapshot, _receiving == store.Snapshot ? _received : 0) { IsFull = true };
         }
 

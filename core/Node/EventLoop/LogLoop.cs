@@ -7,7 +7,7 @@ namespace DEngine.Core.EventLoop;
 internal sealed class LogLoop(LogWork work, ILogLoopHost host)
 {
     private bool _isFull;
-    private long _room = long.MaxValue;
+    private long _freeBytes = long.MaxValue;
 
     /// <summary>Runs until a shutdown has finished writing the log.</summary>
     /// <exception cref="IOException">The device failed.</exception>
@@ -47,7 +47,7 @@ internal sealed class LogLoop(LogWork work, ILogLoopHost host)
     {
         LogStep step = work.Step(host.Now);
         if (work.IsFull != _isFull) host.OnFullChanged(_isFull = work.IsFull);
-        if (work.FreeBytes != _room) host.OnFreeSpaceChanged(_room = work.FreeBytes);
+        if (work.FreeBytes != _freeBytes) host.OnFreeSpaceChanged(_freeBytes = work.FreeBytes);
         host.OnBuffered(work.BufferedEntries);
         if (step.Synced) host.OnSynced(host.Now - work.SyncBeganAt);
         if (step.Ticket > 0) host.OnDurable(step.Ticket);

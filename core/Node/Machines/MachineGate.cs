@@ -20,7 +20,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     /// <summary>The words of this application's vocabulary that the cluster's version or a member lacks, each with the reason for rejecting it.</summary>
     private readonly Dictionary<string, Rejection> _unknown = new(StringComparer.Ordinal);
-    private readonly MachineBackpressure _room = new(set, replica, feeds, raft, network, options);
+    private readonly MachineBackpressure _backpressure = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
     private TimeSpan? _waitsUntil;
@@ -44,7 +44,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Reject(RejectionCause.HandlersUnregistered, mayPass: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
-        if (isOfCaller && _room.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
+        if (isOfCaller && _backpressure.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
         if (isOfCaller && command.Kind == CommandKind.Service && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
         if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Reject(RejectionCause.MachinesUnannounced, mayPass: true).At(older);
@@ -59,7 +59,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     public bool IsOpen(TimeSpan now) => (OfHalt(now) ?? OfMembers(now)) is null;
 
     /// <inheritdoc cref="MachineBackpressure"/>
-    public MachineBackpressure Backpressure => _room;
+    public MachineBackpressure Backpressure => _backpressure;
 
     /// <summary>Whether a voter may still break the tie between replicas that differ.</summary>
     public bool MayBeDecided => replica.Record.Comparison is { DisputedIndex: > 0 } comparison
@@ -129,7 +129,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         foreach ((uint node, MachineRecord.Halt halt) in replica.Record.Halts)
         {
             var member = new NodeId(node);
-            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _room.IsReachable(member, now))
+            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _backpressure.IsReachable(member, now))
                 return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayPass: false);
         }
 

@@ -77,7 +77,7 @@ internal sealed class OperationBacklog(
 
         // Beyond its share, a state machine must not take capacity that others are waiting for.
         bool isNext = _waitingCount == 0 || (lane.Waiting.Count == 0 && lane.InFlight.Count < Share);
-        if (isNext && HasRoom(lane, operation))
+        if (isNext && HasCapacity(lane, operation))
         {
             Start(lane, operation, now);
         }
@@ -164,7 +164,7 @@ internal sealed class OperationBacklog(
         foreach (Lane lane in _lanes)
         {
             if (next is not null && next.InFlight.Count <= lane.InFlight.Count) continue;
-            if (lane.Waiting.TryPeek(out Operation first) && HasRoom(lane, first)) next = lane;
+            if (lane.Waiting.TryPeek(out Operation first) && HasCapacity(lane, first)) next = lane;
         }
 
         return next;
@@ -182,7 +182,7 @@ internal sealed class OperationBacklog(
     /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less. A batch counts with all its
     /// commands: see <see cref="BatchedCommandsMax"/>.
     /// </summary>
-    private bool HasRoom(Lane lane, in Operation next)
+    private bool HasCapacity(Lane lane, in Operation next)
     {
         int inFlight = lane.InFlight.Count;
         if (inFlight == 0) return true;

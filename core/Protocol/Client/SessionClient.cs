@@ -237,7 +237,7 @@ public sealed partial class SessionClient
                 continue;
             }
 
-            if (!WindowHasRoom() || !TryTakeWaiting(out Operation? operation)) break;
+            if (!WindowHasCapacity() || !TryTakeWaiting(out Operation? operation)) break;
             if (_cancelled.Contains(operation.Id))
             {
                 Complete(operation, OperationOutcome.NoLeader, default);
@@ -264,7 +264,7 @@ public sealed partial class SessionClient
     /// Returns whether another operation may be sent. The window starts at the oldest sequence number in flight, because the cluster remembers only a window's
     /// worth of replies.
     /// </summary>
-    private bool WindowHasRoom() =>
+    private bool WindowHasCapacity() =>
         _bySequence.Next - _bySequence.Oldest < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
 
     /// <summary>
@@ -359,9 +359,9 @@ public sealed partial class SessionClient
         operation.Attempt = 0;
 
         // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
-        bool waitsForRoom = RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
-        bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
-        operation.IsDeferred = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
+        bool waitsForCapacity = RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
+        bool isInTheWay = (waitsForCapacity || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
+        operation.IsDeferred = status == CommandStatus.Overloaded && waitsForCapacity && !isInTheWay;
         operation.LastRejection = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;
         switch (status)
         {

@@ -87,7 +87,7 @@ internal interface IPageWriting : IDisposable
 {
     /// <summary>Writes or cleans one portion. Returns false once all pages of the captured state are durable.</summary>
     /// <exception cref="Persistence.DiskFullException">The disk is full. The next save writes the rest.</exception>
-    bool Step(bool isRoomShort);
+    bool Step(bool isSpaceLow);
 
     /// <summary>Returns the pieces of <see cref="SnapshotSection.Pages"/>. Call it after the last step.</summary>
     IEnumerable<byte[]> Manifest();

@@ -22,14 +22,14 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
     {
         LedTerm = _raft.IsLeader ? _raft.Term : null,
-        HasRoom = _raft.IsLeader && !HoldsPutsBack && node.PendingWrites < options.PendingWritesMax
+        HasCapacity = _raft.IsLeader && !HoldsPutsBack && node.PendingWrites < options.PendingWritesMax
             && (node.PendingWrites == 0 || node.PendingWriteBytes + bytes <= options.PendingWriteBytesMax),
     });
 
     public void OnOperation(ulong token, TimeSpan deadline) => _open.Add(new Open(token, deadline));
 
     public void OnRead(ulong token, ReadConsistency consistency) =>
-        _open.Add(new Open(token, TimeSpan.MinValue) { HasRoom = consistency != ReadConsistency.Eventual && node.PendingReads < options.PendingReadsMax });
+        _open.Add(new Open(token, TimeSpan.MinValue) { HasCapacity = consistency != ReadConsistency.Eventual && node.PendingReads < options.PendingReadsMax });
 
     public void OnResponded(ulong token, bool isServed = false, bool isOverloaded = false)
     {
@@ -39,8 +39,8 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         if (at == _open.Count) return;
 
         // On a single node, a write may wait for its values, and memory can run short in the meantime.
-        bool hasLostRoom = _open[at].LedTerm is not null && HoldsPutsBack;
-        if (isOverloaded && _open[at].HasRoom && !hasLostRoom)
+        bool hasLostCapacity = _open[at].LedTerm is not null && HoldsPutsBack;
+        if (isOverloaded && _open[at].HasCapacity && !hasLostCapacity)
             throw new ViolationException($"WAIT {node.Id} reports that it is overloaded, but has capacity for request {token}");
         _open.RemoveAt(at);
     }
@@ -71,7 +71,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         public long? LedTerm { get; init; }
 
         /// <summary>Whether no limit, on this node or another, justifies rejecting the request.</summary>
-        public bool HasRoom { get; init; }
+        public bool HasCapacity { get; init; }
 
         public TimeSpan? SeenAt { get; set; }
 

@@ -14,10 +14,10 @@ internal static class CombinedFaultProfiles
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Combination);
         if (random.Chance(0.15)) plan = plan with { Faults = plan.Faults.With(Moment.ReadIndex, 0.1 * random.NextDouble()) };
-        bool hasRoom = plan.Disk.CapacityBytes == long.MaxValue;
-        if (hasRoom) plan = SizeFaultProfiles.Generate(plan, ref random);
+        bool hasUnlimitedSpace = plan.Disk.CapacityBytes == long.MaxValue;
+        if (hasUnlimitedSpace) plan = SizeFaultProfiles.Generate(plan, ref random);
         if (plan.Faults.SparesProcesses) return plan;
-        if (hasRoom && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
+        if (hasUnlimitedSpace && random.Chance(0.15)) plan = SmallSegments(plan, ref random);
         if (plan.NodeCount < 3) return plan;
         if (random.Chance(0.08)) return Everything(plan, ref random);
         return random.Chance(0.3) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;

@@ -29,7 +29,7 @@ internal static class StepWriter
         DiskAdvanceStep advance => $"disk n{advance.Node + 1} advances{In(advance.Part)}",
         DiskFaultStep fault => WriteDiskFault(fault),
         DiskHangStep hang => $"disk n{hang.Node + 1} hangs{In(hang.Part)}{For(hang.Duration)}",
-        DiskFullStep full => $"disk n{full.Node + 1} full but {full.Room}{For(full.Duration)}",
+        DiskFullStep full => $"disk n{full.Node + 1} full but {full.FreeBytes}{For(full.Duration)}",
         DamageStep corruption => $"disk n{corruption.Node + 1} damages {corruption.Role?.ToString() ?? "First"} back {corruption.Back} with {corruption.Kind}",
         MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",
         BadSectorStep { Bytes: 0 } sector => $"disk n{sector.Node + 1} cannot read value {sector.Value}",

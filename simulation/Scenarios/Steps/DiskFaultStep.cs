@@ -26,8 +26,8 @@ internal sealed record DiskFaultStep(
 /// <param name="Part">The part of the disk that hangs. The log and the snapshots may be on separate devices, and are handled by different threads.</param>
 internal sealed record DiskHangStep(int Node, TimeSpan Duration, DiskPart Part = DiskPart.Whole) : NodeStep(Node);
 
-/// <summary>For a while, the disk has space for only <paramref name="Room"/> more bytes.</summary>
-internal sealed record DiskFullStep(int Node, long Room, TimeSpan Duration) : NodeStep(Node);
+/// <summary>For a while, the disk has space for only <paramref name="FreeBytes"/> more bytes.</summary>
+internal sealed record DiskFullStep(int Node, long FreeBytes, TimeSpan Duration) : NodeStep(Node);
 
 /// <summary>Flips one bit, or corrupts a range of bytes, in data that was synced long ago.</summary>
 /// <param name="Node">The node whose disk is corrupted.</param>

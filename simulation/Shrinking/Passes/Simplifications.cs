@@ -37,7 +37,7 @@ internal static class Simplifications
             .. s.Part == DiskPart.Whole ? Array.Empty<Step>() : [s with { Part = DiskPart.Whole }],
             .. OfDuration(s.Duration).Select(duration => s with { Duration = duration })],
         DiskFullStep s => [
-            .. Rounding.Smaller(s.Room, 0).Select(room => s with { Room = room }),
+            .. Rounding.Smaller(s.FreeBytes, 0).Select(freeSpace => s with { FreeBytes = freeSpace }),
             .. OfDuration(s.Duration).Select(duration => s with { Duration = duration })],
         BitRotStep s => Rounding.Smaller(s.Where, 0).Select(where => s with { Where = where })
             .Concat(Rounding.Smaller(s.Bytes, 0).Select(bytes => s with { Bytes = (int)bytes })),

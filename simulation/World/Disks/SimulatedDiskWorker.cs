@@ -162,7 +162,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         _log.Groups.EndStep(_work);
 
         node.SetStorageFull(_work.IsFull);
-        node.OnRoom(_work.FreeBytes);
+        node.OnFreeSpace(_work.FreeBytes);
         if (step.Synced) UnsyncedSince = null;
         UnsyncedSince = _log.IsDirty ? UnsyncedSince ?? world.Queue.Now : null;
         if (step.Ticket > 0 && plan.Disk.Flush is { } limits && _log.UnsyncedEntries >= limits.BufferedEntriesMax)

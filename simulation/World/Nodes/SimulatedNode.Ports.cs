@@ -60,7 +60,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IsMajorityLost = _isMajorityLost,
         KnowsLeader = !Running.Raft.Leader.IsNone,
         IsDiskFull = Running.DiskPressure != Core.DiskSpace.DiskPressure.None,
-        LacksSpaceForState = Running.DiskPressure == Core.DiskSpace.DiskPressure.NoRoomForState,
+        LacksSpaceForState = Running.DiskPressure == Core.DiskSpace.DiskPressure.NoSpaceForState,
         IsCatchingUp = Running.Lag.Stage != LagStage.None,
     };
 

@@ -398,15 +398,15 @@ internal sealed partial class SimulatedNode
         log.Sync();
     }
 
-    public void LimitFreeSpace(long room)
+    public void LimitFreeSpace(long freeSpace)
     {
         _hasBeenTight = true;
-        Disk.CapacityBytes = Math.Min(_plan.Disk.CapacityBytes, Disk.UsedBytes + room);
+        Disk.CapacityBytes = Math.Min(_plan.Disk.CapacityBytes, Disk.UsedBytes + freeSpace);
     }
 
     public void GoWrong() => _store!.GoWrong();
 
-    public void OnRoom(long freeBytes) => Running.OnRoom(freeBytes);
+    public void OnFreeSpace(long freeBytes) => Running.OnRoom(freeBytes);
 
     public void SetStorageFull(bool isFull)
     {

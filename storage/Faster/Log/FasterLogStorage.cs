@@ -39,7 +39,7 @@ public sealed partial class FasterLogStorage : ILogStorage
     private uint _chainBefore;
     private long _begin;
     private bool _isDirty;
-    private long _room;
+    private long _freeBytes;
     private byte[] _record = new byte[4 << 10];
     private CommitFile? _commits;
     private DiskDevice? _device;
@@ -91,7 +91,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         FasterLog log = Usable();
         if (batch.IsEmpty) return;
         Check(batch);
-        if (batch.EntryCount > 0 || batch.TruncateFrom is not null) EnsureRoom(Measure(batch));
+        if (batch.EntryCount > 0 || batch.TruncateFrom is not null) EnsureFreeSpace(Measure(batch));
         Guarded(() => Enqueue(log, batch));
         _isDirty = true;
     }
@@ -149,17 +149,17 @@ public sealed partial class FasterLogStorage : ILogStorage
     /// Rejects a batch if the device might not have space for it and everything else that may be in memory, because a record cannot be withdrawn once it is in
     /// FasterLog. It queries the device only every few MiB. A batch that adds no record is always accepted, because dropping a prefix is what frees space.
     /// </summary>
-    private void EnsureRoom(long bytes)
+    private void EnsureFreeSpace(long bytes)
     {
-        if (_room < bytes)
+        if (_freeBytes < bytes)
         {
             long reserve = _options.MemoryBytes;
             long free = _disk.FreeBytes - reserve;
             if (free < bytes) throw new DiskFullException(
                 $"Not enough disk space for {bytes} bytes of log entries: {Math.Max(0, free)} bytes are free, excluding a reserve of {reserve} bytes.");
-            _room = Math.Min(free, Math.Max(bytes, reserve / 2));
+            _freeBytes = Math.Min(free, Math.Max(bytes, reserve / 2));
         }
-        _room -= bytes;
+        _freeBytes -= bytes;
     }
 
     /// <summary>Returns the most space that a batch takes, including the ends of pages that it leaves empty.</summary>

@@ -22,7 +22,7 @@ public sealed class NodeHealthTests
             LacksSpaceForState = false,
         };
 
-        Assert.Equal(Advice.MakeRoom, health.Advice);
-        Assert.NotEqual(Advice.MakeRoom, (health with { IsCatchingUp = false }).Advice);
+        Assert.Equal(Advice.FreeDiskSpace, health.Advice);
+        Assert.NotEqual(Advice.FreeDiskSpace, (health with { IsCatchingUp = false }).Advice);
     }
 }

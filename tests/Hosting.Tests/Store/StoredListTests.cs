@@ -42,8 +42,8 @@ public sealed class StoredListTests
         (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Parts.Store.Service);
         string[] values = [new('a', 100_000), new('b', 100_000), new('c', 100_000)];
         foreach (string value in values) await store.PutAsync(value[..1], value);
-        var room = new ResponseMemoryPool(16 << 20);
-        (ResponseScope ofRange, ResponseScope ofGet) = (new(service, room), new(service, room));
+        var pool = new ResponseMemoryPool(16 << 20);
+        (ResponseScope ofRange, ResponseScope ofGet) = (new(service, pool), new(service, pool));
         StoredPage range = StoredPage.Of(ofRange, service.Read(Caller.Trusted, All, ofRange).Response!.Pages[0].Unread)!;
         StoredPage get = StoredPage.Of(ofGet, service.Read(Caller.Trusted, StoreRequest.Get("a"u8.ToArray()), ofGet).Response!.Pages[0].Unread)!;
 
@@ -65,14 +65,14 @@ public sealed class StoredListTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await cluster.Any.Client.PutAsync("a", new string('a', 30_000));
-        (StoreService service, ResponseMemoryPool room) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
-        ResponseScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new ResponseScope(service, room))];
+        (StoreService service, ResponseMemoryPool pool) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
+        ResponseScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new ResponseScope(service, pool))];
 
         RangeResult[] pages = [.. scopes.Select(scope => service.Read(Caller.Trusted, All, scope).Response!.Pages[0])];
 
         Assert.Equal([1, 1, 1, 0, 0], pages.Select(page => page.Entries.Count));
         Assert.Equal(30_000, StoredPage.Of(scopes[4], pages[4].Unread)!.ReadAll()[0].Value.Length);
         Array.ForEach(scopes, scope => scope.Dispose());
-        Assert.Equal((0, false), (room.Lender.Held, service.Store!.Views.HasRevocable));
+        Assert.Equal((0, false), (pool.Lender.Held, service.Store!.Views.HasRevocable));
     }
 }

@@ -36,10 +36,10 @@ public sealed class InboxTests
         var inbox = new Inbox<RealThreads>(1000, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(500)));
         Assert.Equal(PostResult.Full, inbox.TryPost(Frames(1)));
-        Task room = inbox.WaitForCapacityAsync();
-        Assert.False(room.IsCompleted);
+        Task capacity = inbox.WaitForCapacityAsync();
+        Assert.False(capacity.IsCompleted);
         inbox.Take(_output, TimeSpan.Zero);
-        await room.WaitAsync(Patience.Long);
+        await capacity.WaitAsync(Patience.Long);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(60)));
         Assert.Equal(PostResult.Full, inbox.TryPost(Frames(60)));
         Assert.True(inbox.Post(InboxItem.Persisted(1)));
@@ -69,9 +69,9 @@ public sealed class InboxTests
     {
         var inbox = new Inbox<RealThreads>(1, 100);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
-        Task room = inbox.WaitForCapacityAsync();
+        Task capacity = inbox.WaitForCapacityAsync();
         inbox.Close();
-        await room.WaitAsync(Patience.Long);
+        await capacity.WaitAsync(Patience.Long);
         Assert.Equal(PostResult.Closed, inbox.TryPost(Frames(1)));
         Assert.False(inbox.Post(InboxItem.Persisted(1)));
         Assert.Equal(1, inbox.Take(_output, TimeSpan.FromDays(1)));

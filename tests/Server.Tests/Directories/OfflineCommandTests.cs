@@ -188,10 +188,10 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         await AssertServesAsync(stops: false);
 
         // Only a volume that ends within the buffer of the file makes closing it fail too.
-        for (int room = 64; room <= 576; room += 256)
+        for (int freeSpace = 64; freeSpace <= 576; freeSpace += 256)
         {
             string volume = _cluster.MakeDataOf(2);
-            string script = $"head -c {1024 - room}K /dev/zero >\"$1/filler\"; \"$0\" snapshot save \"$1/backup\" --endpoints $2 2>/dev/null; echo $?; ls \"$1\"";
+            string script = $"head -c {1024 - freeSpace}K /dev/zero >\"$1/filler\"; \"$0\" snapshot save \"$1/backup\" --endpoints $2 2>/dev/null; echo $?; ls \"$1\"";
             (_, string said) = await RunAsync([.. new SmallDisk(volume, 1).Around(), "sh", "-c", script, RealNode.Executable, volume, _cluster.Endpoints]);
             Assert.Equal("2\nfiller\n", said);
         }

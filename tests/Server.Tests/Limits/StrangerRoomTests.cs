@@ -9,7 +9,7 @@ using DEngine.Server.Tests.Faces;
 namespace DEngine.Server.Tests.Limits;
 
 /// <summary>Some etcd methods are read before authentication. The resources that their callers hold are not taken from users.</summary>
-public sealed class StrangerRoomTests
+public sealed class UnauthenticatedLimitTests
 {
     /// <summary>Together the requests exceed the node's 2 MiB for requests, and each is shorter than any method's limit.</summary>
     private const int RequestsMax = 300, RequestBytes = 15_000;

@@ -199,7 +199,7 @@ public sealed class CriticalAlertTests
             await tab.ShowsAsync("#verdict", "Only 2 of 3 voters are working, and writes will stop if one of them fails");
         }
 
-        disk.MakeRoom(cluster[3]);
+        disk.FreeUpSpace(cluster[3]);
         await UntilStatusAsync("active");
 
         Task UntilStatusAsync(string status) => Waiting.UntilAsync(async () =>

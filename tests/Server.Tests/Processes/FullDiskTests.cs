@@ -52,7 +52,7 @@ public sealed class FullDiskTests : IDisposable
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(cluster, "readyz"));
         Assert.Contains("dengine_is_leader{node_id=\"1\"} 1\n", metrics, StringComparison.Ordinal);
 
-        disk.MakeRoom(cluster[1]);
+        disk.FreeUpSpace(cluster[1]);
         await PutUntilAsync(cluster, acknowledged, HttpStatusCode.OK);
         long before = await NumberAsync(cluster, 1, "snapshot_index");
         for (int i = 0; i < 60; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
@@ -78,7 +78,7 @@ public sealed class FullDiskTests : IDisposable
         await Waiting.UntilAsync(async () => await StatusAsync(cluster, "get?consistency=eventual&key=k7") == HttpStatusCode.OK);
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, "healthz"));
 
-        disk.MakeRoom(cluster[1]);
+        disk.FreeUpSpace(cluster[1]);
         await cluster.LeaderAsync();
         await PutUntilAsync(cluster, acknowledged, HttpStatusCode.OK);
         foreach (int key in acknowledged) Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, $"get?key=k{key}"));
@@ -146,7 +146,7 @@ public sealed class FullDiskTests : IDisposable
             () => said);
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);
 
-        disk.MakeRoom(cluster[3]);
+        disk.FreeUpSpace(cluster[3]);
         await Waiting.UntilAsync(async () => await NumberAsync(cluster, 3, "snapshot_index") >= dropped);
         foreach (int key in acknowledged.Distinct())
         {

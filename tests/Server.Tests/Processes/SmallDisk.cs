@@ -69,7 +69,7 @@ internal sealed class SmallDisk(string directory, int megabytes)
     }
 
     /// <summary>Frees the space that was filled.</summary>
-    public void MakeRoom(RealNode node) => File.Delete(FillerOf(node));
+    public void FreeUpSpace(RealNode node) => File.Delete(FillerOf(node));
 
     private static string[] Unshare => Environment.IsPrivilegedProcess ? ["unshare", "--mount"] : ["unshare", "--mount", "--user", "--map-root-user"];
 

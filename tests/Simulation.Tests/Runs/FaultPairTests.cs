@@ -77,6 +77,6 @@ public sealed class FaultPairTests
         var stage = new Stage(Puts(40, bytes: 3000), "forming yes, snapshot-entries 1000, segment 4096");
         stage.Then("wipe n2 for 1ms; wait 10ms; disk n2 full but 40000; replace n2; until run has FullDisks 1");
         stage.Then("isolate n2; transfer n1 to n3; until n3 leads; wait 100ms; heal; wait 10s");
-        Assert.Equal(Advice.MakeRoom, stage[2].Health.Advice);
+        Assert.Equal(Advice.FreeDiskSpace, stage[2].Health.Advice);
     }
 }

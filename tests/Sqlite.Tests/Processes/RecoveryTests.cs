@@ -88,7 +88,7 @@ public sealed class RecoveryTests : IDisposable
         disk.Fill(_shop[3], leftBytes: 0);
         Task placing = _shop.PlaceAsync(20, at: 1, noteBytes: 16_000);
         await _shop[3].UntilSaidAsync("The disk that holds the database");
-        disk.MakeRoom(_shop[3]);
+        disk.FreeUpSpace(_shop[3]);
         await placing;
         await _shop.PlaceAsync(10, at: 3);
         await _shop.AssertAllRowsAsync();

@@ -207,7 +207,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     private void Save()
     {
         using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
-        while (save.Step(isRoomShort: false)) { }
+        while (save.Step(isSpaceLow: false)) { }
         _paged.Tidy();
     }
 

@@ -127,7 +127,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
     private Manifest Save()
     {
         using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
-        while (save.Step(isRoomShort: false)) _files.Sweep();
+        while (save.Step(isSpaceLow: false)) _files.Sweep();
         _files.Sweep();
         _paged.Tidy();
         var manifest = new Manifest();

@@ -95,11 +95,11 @@ public sealed class SentSnapshotTests : IDiskFaults, IDisposable
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Deleting_a_snapshot_that_was_being_read_frees_its_space(bool isSent, bool isForRoom)
+    public void Deleting_a_snapshot_that_was_being_read_frees_its_space(bool isSent, bool isForSpace)
     {
         if (isSent) Read(2, _older, 0, Length);
         else _files.Scrub(Length);
-        if (isForRoom) _files.MakeRoom();
+        if (isForSpace) _files.MakeRoom();
         else _files.Remove(_older);
         Assert.Equal(_newer.Bytes, _disk.UsedBytes);
         Assert.Equal(0, Assert.IsType<SnapshotResult.BytesRead>(Read(2, _older, Length, Length)).Bytes.Length);

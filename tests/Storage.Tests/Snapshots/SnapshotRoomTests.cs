@@ -6,7 +6,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Snapshots;
 
 /// <summary>A snapshot that does not fit frees all files that no startup needs, but never the newest intact snapshot (D7).</summary>
-public sealed class SnapshotRoomTests
+public sealed class SnapshotSpaceTests
 {
     [Theory]
     [InlineData(DiskOperationKind.Create)]

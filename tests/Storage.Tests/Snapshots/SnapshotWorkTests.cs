@@ -14,7 +14,7 @@ public sealed class SnapshotWorkTests
     [InlineData(1, false, false)]
     [InlineData(2, true, false)]
     [InlineData(1, false, true)]
-    public void A_received_snapshot_displaces_the_previous_one_only_when_it_is_installed(int retained, bool isRoomShort, bool isTaken)
+    public void A_received_snapshot_displaces_the_previous_one_only_when_it_is_installed(int retained, bool isSpaceLow, bool isTaken)
     {
         using var leaders = new SimulatedDisk();
         using var sender = new SnapshotFiles(leaders);
@@ -27,7 +27,7 @@ public sealed class SnapshotWorkTests
 
         var store = new SnapshotRequest.Store(sent, 0, SnapshotBytes.CopyOf(leaders.Peek(SnapshotName.Of(sent.Last))));
         Assert.IsType<SnapshotResult.Received>(Do(work, store)).Restore.Dispose();
-        if (isRoomShort) Do(work, new SnapshotRequest.MakeRoom());
+        if (isSpaceLow) Do(work, new SnapshotRequest.MakeRoom());
         Do(work, isTaken ? new SnapshotRequest.Keep(sent) : new SnapshotRequest.Remove(sent));
         Assert.Equal(SnapshotName.Of((isTaken ? sent : own).Last), Assert.Single(disk.Shown()));
     }

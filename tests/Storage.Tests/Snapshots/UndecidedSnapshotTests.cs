@@ -67,7 +67,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
         Assert.Equal([_own], Scrub());
         SnapshotId sent = Receive();
-        _disk.Faults = new NoRoomForNames();
+        _disk.Faults = new NoSpaceForNames();
         Decide(sent, isTaken: true);
         Assert.True(_disk.Exists(SnapshotName.Of(_own.Last)));
         Assert.Empty(Scrub());
@@ -180,7 +180,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         return result;
     }
 
-    private sealed class NoRoomForNames : IDiskFaults
+    private sealed class NoSpaceForNames : IDiskFaults
     {
         public DiskFault Before(in DiskOperation operation) => operation.Kind == DiskOperationKind.Rename ? new DiskFault(DiskFaultKind.Full) : DiskFault.None;
     }

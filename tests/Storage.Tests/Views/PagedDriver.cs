@@ -31,7 +31,7 @@ internal sealed class PagedDriver : IPageReads, IDisposable
         {
             _save = Store.BeginSave(snapshotBytes: 0);
         }
-        else if (!_save.Step(isRoomShort: false))
+        else if (!_save.Step(isSpaceLow: false))
         {
             _manifest = new Manifest();
             foreach (byte[] piece in _save.Manifest()) _manifest.Add(piece);

@@ -41,7 +41,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly DeletedUsers? _deletedUsers;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
-    private readonly ResponseMemoryPool _room;
+    private readonly ResponseMemoryPool _responsePool;
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _rejected = new(RejectionInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
@@ -84,7 +84,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (!options.IsConnectionsMaxExplicit) heap?.SetEvictor(HeapUse.Connections, EvictConnections);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2) { Heap = heap };
-        _room = new ResponseMemoryPool(options.ClientBytesMax) { Heap = heap };
+        _responsePool = new ResponseMemoryPool(options.ClientBytesMax) { Heap = heap };
         ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.CausesVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
@@ -398,7 +398,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
                 KnowsCauses = serverHello.Version >= Handshake.CausesVersion,
                 KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
-                Room = _room,
+                ResponsePool = _responsePool,
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,

@@ -12,5 +12,5 @@ internal enum DiskPressure
     Full = 2,
 
     /// <summary>The node lags behind, and the state that its leader sends does not fit on disk in addition to its own.</summary>
-    NoRoomForState = 3,
+    NoSpaceForState = 3,
 }

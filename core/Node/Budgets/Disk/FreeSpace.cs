@@ -43,7 +43,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// Whether the log must leave space for the leader's state. That is the case if the next entry lacks a value, so that no save can drop the log, and if the
     /// state fits at all.
     /// </summary>
-    private bool _keepsRoomForState;
+    private bool _reservesSpaceForState;
 
     /// <summary>The free bytes as last measured, or null if the disk has not reported them.</summary>
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
@@ -91,14 +91,14 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         LogBytes = raft.Log.Bytes,
         UnwrittenBytes = pages?.Store.UnwrittenBytes ?? 0,
         CleaningBytes = pages is { WritesCheckpoints: true } ? pages.Store.CleaningBytes : null,
-        AwaitedStateBytes = _keepsRoomForState ? store!.StateBytes : 0,
+        AwaitedStateBytes = _reservesSpaceForState ? store!.StateBytes : 0,
         HasStore = store is not null,
         HasDeferredWrites = HasDeferredWrites,
-        CanDropLog = applier.AppliedIndex > raft.Snapshot.Last.Index || _keepsRoomForState,
+        CanDropLog = applier.AppliedIndex > raft.Snapshot.Last.Index || _reservesSpaceForState,
     });
 
     public DiskPressure Pressure(TimeSpan now) => IsUnwritable(now) ? DiskPressure.Full
-        : IsIncomingRejected ? DiskPressure.NoRoomForState
+        : IsIncomingRejected ? DiskPressure.NoSpaceForState
         : BlocksGrowth(0) ? DiskPressure.RejectsGrowth : DiskPressure.None;
 
     /// <summary>Returns whether the given amount of new data is rejected, because of this node's disk or the disks that a commit needs.</summary>
@@ -159,7 +159,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public void Tick(TimeSpan now)
     {
         // Once the space is reserved, it stays reserved, because the state itself uses it up as it arrives.
-        _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > store!.StateBytes);
+        _reservesSpaceForState = pages is { LacksValueForEntry: true } && (_reservesSpaceForState || _freeBytes > store!.StateBytes);
         WasLow = _hasFloors && IsLow;
         BacklogRule = WasLow ? BacklogRuleOnLowDisk(now) : BacklogRule.ForAll;
         RetainedLogBytes = WasLow && HasDeferredWrites && !BlocksDeletions(0, now) ? Floors.RetainedLogBytes : 0;

@@ -29,7 +29,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// Whether other nodes' full disks block new data. On a leader, that means that the reachable voters with free space are not a majority. On a follower, it
     /// means that its leader rejects new data.
     /// </summary>
-    public bool BlockGrowth => _full.Count > 0 && (raft.IsLeader ? LacksQuorumWithRoom() : IsFull(raft.Leader));
+    public bool BlockGrowth => _full.Count > 0 && (raft.IsLeader ? LacksQuorumWithFreeSpace() : IsFull(raft.Leader));
 
     /// <summary>
     /// Whether full disks would block new data on this leader even if every unreachable voter returned with free space. Only that justifies discarding history.
@@ -89,11 +89,11 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// Returns whether the other voters with free space are a majority. Below feature level 0.3, followers send no notices, so the absence of one proves
     /// nothing.
     /// </summary>
-    private bool HasQuorumWithoutLeader() => raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasRoom(node));
+    private bool HasQuorumWithoutLeader() => raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
 
-    private bool LacksQuorumWithRoom() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(HasRoom);
+    private bool LacksQuorumWithFreeSpace() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(HasFreeSpace);
 
-    private bool HasRoom(NodeId node) => IsInReach(node) && !IsFull(node);
+    private bool HasFreeSpace(NodeId node) => IsInReach(node) && !IsFull(node);
 
     private bool IsInReach(NodeId node) => node == raft.Id || network.IsConnected(node);
 }

@@ -57,14 +57,14 @@ internal sealed record HeapPlan
     {
         // A follower that installs a snapshot exchanges frames only with the leader.
         int peers = load.IsInstalling ? 1 : load.Peers;
-        long room = UsableBytes - FixedBytes - load.StateBytes - (load.IsInstalling ? IncomingStoreBytes : 0)
+        long availableBytes = UsableBytes - FixedBytes - load.StateBytes - (load.IsInstalling ? IncomingStoreBytes : 0)
             - (peers == 0 ? 0 : PeerInboxBytes + (peers * BytesPerPeer));
         long clientsMin = Math.Max(ClientBytesMin, UsableBytes / ClientsShareMin);
-        int halfOpenCalls = (int)Math.Min(HalfOpenCallsLimit, Math.Max(room, clientsMin) / HalfOpenShare / HalfOpenCallBytes);
-        room -= (long)halfOpenCalls * HalfOpenCallBytes;
+        int halfOpenCalls = (int)Math.Min(HalfOpenCallsLimit, Math.Max(availableBytes, clientsMin) / HalfOpenShare / HalfOpenCallBytes);
+        availableBytes -= (long)halfOpenCalls * HalfOpenCallBytes;
 
-        long clients = Math.Max(clientsMin, room - (long)(BufferBytes * FactorMin));
-        double factor = Math.Clamp(Math.Floor((double)(room - load.ClientBytes) / BufferBytes * FactorSteps) / FactorSteps, FactorMin, 1);
+        long clients = Math.Max(clientsMin, availableBytes - (long)(BufferBytes * FactorMin));
+        double factor = Math.Clamp(Math.Floor((double)(availableBytes - load.ClientBytes) / BufferBytes * FactorSteps) / FactorSteps, FactorMin, 1);
         return new HeapShares(factor, clients - (HeapShares.ReservedUses * (clients / ReservedShare)), clients / ReservedShare, halfOpenCalls);
     }
 }

@@ -197,24 +197,24 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// </summary>
     private WriteCheckResult CheckDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
     {
-        long room = DeletionBytesMax;
+        long budgetLeft = DeletionBytesMax;
         long comingBytes = (ledger.Growth + _inherited.Growth).IndexBytes;
 
         // Deleting a key uses at most twice its share of the data. If all keys could be deleted at once, the command need not be parsed.
-        if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= room) return default;
+        if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= budgetLeft) return default;
         ReadOnlySpan<byte> command = unwrapped.Body;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return default;
 
         // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
-        var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RejectionThresholdBytes);
-        if (cost.HasRange && cost.Bytes > room) return new Rejection(CommandStatus.StorageFull, RejectionCause.LargeDeletion);
+        var cost = DeletionCost.Of(command, engine, budgetLeft, areLeasesPaid: DataBytes <= RejectionThresholdBytes);
+        if (cost.HasRange && cost.Bytes > budgetLeft) return new Rejection(CommandStatus.StorageFull, RejectionCause.LargeDeletion);
 
         // Earlier entries may put keys into the range that have not been counted. After a restart, that may be all keys. The client retries.
-        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Rejection.LeaderCatchingUp : Rejection.MemoryInUse;
+        if (cost.HasRange && comingBytes > budgetLeft) return _inherited.Growth != default ? Rejection.LeaderCatchingUp : Rejection.MemoryInUse;
         if (cost.Bytes == 0) return default;
         long pendingBytes = ledger.DeletionBytes + cost.Bytes;
-        if (ledger.DeletionBytes > 0 && pendingBytes > room) return Rejection.MemoryInUse;
-        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Rejection.MemoryInUse;
+        if (ledger.DeletionBytes > 0 && pendingBytes > budgetLeft) return Rejection.MemoryInUse;
+        if (engine.Keys.DeletionBytes + pendingBytes > budgetLeft && IsHistoryBursting(engine)) return Rejection.MemoryInUse;
         return new WriteCheckResult(Cost: new WriteCost(DeletionBytes: cost.Bytes));
     }
 
@@ -223,17 +223,17 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         // Far from every limit, the command need not be parsed.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + unwrapped.Payload.Length);
         bool isBursting = isOutgrown || ArePutsBursting;
-        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return default;
+        if (!isBursting && FirstWithoutCapacity(engine, new StoreSize(worstCase, 0)).IsNone) return default;
         ReadOnlySpan<byte> command = unwrapped.Body;
         var taken = new WriteCheckResult(Cost: new WriteCost(StoreGrowth.Gross(command, engine)));
         if (taken.Cost.Growth == default) return default;
         if (isBursting) return Rejection.MemoryInUse;
-        if (FirstWithoutRoom(engine, taken.Cost.Growth).IsNone) return taken;
+        if (FirstWithoutCapacity(engine, taken.Cost.Growth).IsNone) return taken;
 
         // The entries of earlier leaders may delete a key that this command seems only to replace, and use the memory that this frees. The client retries
         // (new-leader-judges-room-by-an-old-state.scenario).
         if (_inherited.Growth != default) return Rejection.LeaderCatchingUp;
-        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return taken;
+        if (FirstWithoutCapacity(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return taken;
         (Rejections, FullNode) = (Rejections + 1, full);
         return new Rejection(CommandStatus.StorageFull, RejectionCause.MemoryBudget) { Node = full };
     }
@@ -294,12 +294,12 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
             && budget.BytesOf(history) - (bound - (budget.CountsValues ? 0 : Math.Min(bound, history.ValueBytes))) > budget.BurstBytes;
     }
 
-    private NodeId FirstWithoutRoom(StoreEngine engine, StoreSize growth)
+    private NodeId FirstWithoutCapacity(StoreEngine engine, StoreSize growth)
     {
-        if (Budget is { } own && !HasRoom(own, engine, growth)) return raft.Id;
+        if (Budget is { } own && !HasCapacity(own, engine, growth)) return raft.Id;
         foreach (Voter voter in _voters)
         {
-            if (!HasRoom(voter.Budget, engine, growth)) return voter.Peer;
+            if (!HasCapacity(voter.Budget, engine, growth)) return voter.Peer;
         }
 
         return NodeId.None;
@@ -309,7 +309,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// Returns whether a growth fits in a budget. A write that only replaces data needs no memory, unless snapshots are disabled and its entry is therefore
     /// kept permanently.
     /// </summary>
-    private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
+    private bool HasCapacity(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
         || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
 

@@ -8,10 +8,10 @@ public sealed class LogFreeSpaceTests : IDisposable
 {
     private static readonly PersistBatch Command = Batches.Only("Command");
 
-    private readonly RoomyLog _log = new();
-    private readonly LogFreeSpace _room;
+    private readonly FreeSpaceLog _log = new();
+    private readonly LogFreeSpace _freeSpace;
 
-    public LogFreeSpaceTests() => _room = new LogFreeSpace(_log, new LogWorkOptions { RoomMarginBytes = 200, RoomLookBytes = 500 });
+    public LogFreeSpaceTests() => _freeSpace = new LogFreeSpace(_log, new LogWorkOptions { RoomMarginBytes = 200, RoomLookBytes = 500 });
 
     [Theory]
     [InlineData("Command", 1400, true)]
@@ -19,9 +19,9 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData("Noop", 0, true)]
     public void A_command_must_leave_the_space_for_the_snapshot_and_half_of_the_margin_free(string part, long free, bool isAdmitted)
     {
-        _log.Room = free;
+        _log.FreeSpace = free;
         Add();
-        Assert.Equal(isAdmitted, _room.Admits(Batches.Only(part), 300));
+        Assert.Equal(isAdmitted, _freeSpace.Admits(Batches.Only(part), 300));
     }
 
     [Theory]
@@ -30,16 +30,16 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2199, 1, false, 0)]
     public void The_log_is_full_within_the_margin_unless_it_can_release_some_space(long free, long heldBack, bool isShort, long heldBackAfter)
     {
-        (_log.Room, _log.RoomHeldBack) = (free, heldBack);
+        (_log.FreeSpace, _log.ReservedSpace) = (free, heldBack);
         Add();
-        Assert.Equal((isShort, heldBackAfter), (_room.IsFull, _log.RoomHeldBack));
+        Assert.Equal((isShort, heldBackAfter), (_freeSpace.IsFull, _log.ReservedSpace));
     }
 
     [Fact]
     public void Free_space_is_not_measured_if_no_snapshot_needs_any()
     {
-        _log.Room = 0;
-        Assert.Equal((true, false, 0), (_room.Admits(Command, 300), _room.IsFull, _log.Looks));
+        _log.FreeSpace = 0;
+        Assert.Equal((true, false, 0), (_freeSpace.Admits(Command, 300), _freeSpace.IsFull, _log.Looks));
     }
 
     /// <summary>The command takes 300 bytes and 100 of the margin.</summary>
@@ -52,7 +52,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     {
         Look(free, isBesideSnapshot);
         if (written > 0) Write(written);
-        Assert.True(_room.Admits(Command, 300));
+        Assert.True(_freeSpace.Admits(Command, 300));
         Assert.Equal(1 + looks, _log.Looks);
     }
 
@@ -62,9 +62,9 @@ public sealed class LogFreeSpaceTests : IDisposable
     public void During_a_snapshot_only_the_logs_own_writes_count(long written, bool isAdmitted)
     {
         Look(1500, isBesideSnapshot: true);
-        _log.Room = 0;
+        _log.FreeSpace = 0;
         Write(written);
-        Assert.Equal(isAdmitted, _room.Admits(Command, 300));
+        Assert.Equal(isAdmitted, _freeSpace.Admits(Command, 300));
     }
 
     [Theory]
@@ -77,8 +77,8 @@ public sealed class LogFreeSpaceTests : IDisposable
         Look(9000, wasBeside);
         Add(isBeside);
         Add(isBeside);
-        Assert.True(_room.Admits(Command, 300));
-        Assert.True(_room.Admits(Command, 300));
+        Assert.True(_freeSpace.Admits(Command, 300));
+        Assert.True(_freeSpace.Admits(Command, 300));
         Assert.Equal(1 + looks, _log.Looks);
     }
 
@@ -89,10 +89,10 @@ public sealed class LogFreeSpaceTests : IDisposable
     public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isBesideSnapshot, int looks)
     {
         Add(isBesideSnapshot);
-        _room.MeasureIfNeeded();
+        _freeSpace.MeasureIfNeeded();
         Write(written);
-        _room.MeasureIfNeeded();
-        _room.MeasureIfNeeded();
+        _freeSpace.MeasureIfNeeded();
+        _freeSpace.MeasureIfNeeded();
         Assert.Equal(1 + looks, _log.Looks);
     }
 
@@ -105,22 +105,22 @@ public sealed class LogFreeSpaceTests : IDisposable
     {
         Look(5000, isBesideSnapshot);
         Write(100);
-        _log.Room = found;
-        _room.MeasurePeriodically();
-        Assert.Equal(counted, _room.FreeBytes);
+        _log.FreeSpace = found;
+        _freeSpace.MeasurePeriodically();
+        Assert.Equal(counted, _freeSpace.FreeBytes);
     }
 
     public void Dispose() => _log.Dispose();
 
     private void Add(bool isBesideSnapshot = false) =>
-        _room.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isBesideSnapshot });
+        _freeSpace.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isBesideSnapshot });
 
     private void Look(long free, bool isBesideSnapshot)
     {
-        _log.Room = free;
+        _log.FreeSpace = free;
         Add(isBesideSnapshot);
-        _room.Measure();
+        _freeSpace.Measure();
     }
 
-    private void Write(long bytes) => _room.OnWritten(bytes - Entry.HeaderSize);
+    private void Write(long bytes) => _freeSpace.OnWritten(bytes - Entry.HeaderSize);
 }

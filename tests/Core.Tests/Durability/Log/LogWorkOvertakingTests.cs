@@ -9,7 +9,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
 {
     private const int TooLong = 1000;
 
-    private readonly RoomyLog _log = new() { Room = 500 };
+    private readonly FreeSpaceLog _log = new() { FreeSpace = 500 };
     private readonly LogWork _work;
 
     public LogWorkOvertakingTests() => _work = new LogWork(_log, new LogWorkOptions { RoomMarginBytes = 0 }, TimeSpan.Zero);
@@ -67,7 +67,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
     [Fact]
     public void The_furthest_drop_overtakes_and_the_space_that_it_frees_is_known_immediately()
     {
-        _log.RoomOfDrop = 100;
+        _log.SpaceFreedByDrop = 100;
         Assert.Equal("drop 5", Step(Stuck(), new PersistBatch { DropBefore = 5 }, new PersistBatch { DropBefore = 3 }));
         Assert.Equal((5, 600), (_work.DroppedBefore, _work.FreeBytes));
     }

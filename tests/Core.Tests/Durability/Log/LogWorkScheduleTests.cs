@@ -12,7 +12,7 @@ public sealed class LogWorkScheduleTests : IDisposable
     private static readonly TimeSpan Tick = TimeSpan.FromTicks(1);
     private static readonly LogWorkOptions Options = new() { FullRetryInterval = Second, RoomMarginBytes = 0 };
 
-    private readonly RoomyLog _log = new() { Room = 10_000 };
+    private readonly FreeSpaceLog _log = new() { FreeSpace = 10_000 };
 
     [Fact]
     public void Options_out_of_range_are_rejected()
@@ -70,13 +70,13 @@ public sealed class LogWorkScheduleTests : IDisposable
     public void A_log_becomes_full_and_has_free_space_again_without_a_write()
     {
         LogWork work = Written(Options);
-        _log.Room = 999;
+        _log.FreeSpace = 999;
         work.Step(Now + (8 * Second) - Tick);
         Assert.False(work.IsFull);
         Assert.Equal(default, work.Step(Now + (8 * Second)));
         Assert.True(work.IsFull);
         Assert.Equal(Now + (9 * Second), work.NextAt);
-        _log.Room = 1000;
+        _log.FreeSpace = 1000;
         work.Step(Now + (9 * Second));
         Assert.False(work.IsFull);
     }

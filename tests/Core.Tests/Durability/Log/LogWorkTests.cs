@@ -10,7 +10,7 @@ public sealed class LogWorkTests : IDisposable
 {
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(250);
 
-    private readonly RoomyLog _log = new();
+    private readonly FreeSpaceLog _log = new();
     private TimeSpan _now = TimeSpan.FromSeconds(1);
 
     [Fact]
@@ -30,12 +30,12 @@ public sealed class LogWorkTests : IDisposable
         LogWork work = Begin(margin: 100);
         work.Add(Entries(1, first: 1, count: 1));
         work.Step(_now);
-        foreach (long room in new[] { 5000L, 800L, 9000L })
+        foreach (long freeSpace in new[] { 5000L, 800L, 9000L })
         {
-            _log.Room = room;
+            _log.FreeSpace = freeSpace;
             _now = work.NextAt!.Value;
             work.Step(_now);
-            Assert.Equal(room, work.FreeBytes);
+            Assert.Equal(freeSpace, work.FreeBytes);
         }
 
         Assert.True(work.NextAt - _now >= Retry);
@@ -45,14 +45,14 @@ public sealed class LogWorkTests : IDisposable
     [Fact]
     public void A_snapshot_in_progress_does_not_make_the_log_full()
     {
-        _log.Room = 150;
+        _log.FreeSpace = 150;
         LogWork work = Begin(margin: 10);
         work.Add(new PersistBatch { Ticket = 1, HardState = new HardState(1, default), LeavesFree = 100, FullBelow = 100, IsBesideSnapshot = true });
         work.Step(_now);
-        _log.Room = 60;
+        _log.FreeSpace = 60;
         work.Step(_now += Retry * 10);
         Assert.False(work.IsFull);
-        _log.Room = 5000;
+        _log.FreeSpace = 5000;
         work.Step(_now += Retry * 10);
         Assert.Equal(5000, work.FreeBytes);
     }
@@ -62,14 +62,14 @@ public sealed class LogWorkTests : IDisposable
     [InlineData(false, 1000)]
     public void Free_space_is_measured_after_the_configured_number_of_bytes_unless_a_snapshot_is_being_written(bool isBesideSnapshot, long expected)
     {
-        var room = new LogFreeSpace(_log, new LogWorkOptions { RoomLookBytes = 100 });
-        _log.Room = 5000;
-        room.Measure();
-        room.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });
-        room.OnWritten(100);
-        _log.Room = 1000;
-        room.MeasureIfNeeded();
-        Assert.Equal(expected, room.FreeBytes);
+        var freeSpace = new LogFreeSpace(_log, new LogWorkOptions { RoomLookBytes = 100 });
+        _log.FreeSpace = 5000;
+        freeSpace.Measure();
+        freeSpace.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });
+        freeSpace.OnWritten(100);
+        _log.FreeSpace = 1000;
+        freeSpace.MeasureIfNeeded();
+        Assert.Equal(expected, freeSpace.FreeBytes);
     }
 
     [Fact]
@@ -97,13 +97,13 @@ public sealed class LogWorkTests : IDisposable
         work.Add(Entries(1, first: 1, count: 1));
         work.Add(Entries(2, first: 2, count: 1, bytes: 1000));
         work.Add(Entries(3, first: 3, count: 1));
-        _log.Room = 500;
+        _log.FreeSpace = 500;
         Assert.Equal(new LogStep(1, Synced: true, Refused: true), work.Step(_now));
         Assert.True(work.IsFull);
         Assert.False(work.IsDue(_now));
         Assert.Equal(_now + Retry, work.NextAt);
         Assert.Equal(new LogStep(0, Synced: false, Refused: true), work.Step(_now += Retry));
-        _log.Room = 5000;
+        _log.FreeSpace = 5000;
         Assert.Equal(3, work.Step(_now += Retry).Ticket);
         Assert.False(work.IsFull);
         Assert.Equal(["1..1", "sync", "2..2", "3..3", "sync"], _log.Calls);
@@ -114,8 +114,8 @@ public sealed class LogWorkTests : IDisposable
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 10, count: 1, bytes: 1000));
-        _log.Room = 0;
-        _log.RoomOfDrop = 2000;
+        _log.FreeSpace = 0;
+        _log.SpaceFreedByDrop = 2000;
         Assert.True(work.Step(_now).Refused);
         work.Add(new PersistBatch { Ticket = 2, DropBefore = 9 });
         Assert.True(work.IsDue(_now));
@@ -131,7 +131,7 @@ public sealed class LogWorkTests : IDisposable
         cut.TruncateFrom = 6;
         work.Add(cut);
         work.Add(new PersistBatch { Ticket = 2, DropBefore = 21 });
-        _log.Room = 0;
+        _log.FreeSpace = 0;
         Assert.True(work.Step(_now).Refused);
 
         // The entries on disk from 6 on are not those that the snapshot covers. Without the earlier ones, they would seem to follow the snapshot.
@@ -146,7 +146,7 @@ public sealed class LogWorkTests : IDisposable
         PersistBatch anew = Entries(2, first: 31, count: 1, bytes: 100);
         anew.TruncateFrom = 1;
         anew.HardState = new HardState(3, new NodeId(2));
-        _log.Room = 500;
+        _log.FreeSpace = 500;
         Assert.True(work.Step(_now).Refused);
         work.Add(anew);
         Assert.True(work.IsDue(_now));
@@ -160,7 +160,7 @@ public sealed class LogWorkTests : IDisposable
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 4, count: 2, bytes: 100));
-        _log.Room = 50;
+        _log.FreeSpace = 50;
         Assert.True(work.Step(_now).Refused);
         work.Add(new PersistBatch { Ticket = 2, TruncateFrom = 1, RestartsBehind = 9, Recovery = RecoveryReason.None });
         work.Add(new PersistBatch { Ticket = 3, DropBefore = 10 });
@@ -175,7 +175,7 @@ public sealed class LogWorkTests : IDisposable
         LogWork work = Begin();
         work.Add(Entries(1, first: 10, count: 1, bytes: 1000));
         work.Add(new PersistBatch { Ticket = 2, DropBefore = 9 });
-        _log.Room = 0;
+        _log.FreeSpace = 0;
         _log.RejectsDrops = true;
         Assert.True(work.Step(_now).Refused);
         Assert.False(work.IsDue(_now));
@@ -189,7 +189,7 @@ public sealed class LogWorkTests : IDisposable
     public void Commands_leave_free_space_for_the_next_snapshot_and_entries_that_the_cluster_needs_for_progress_do_not_wait()
     {
         LogWork work = Begin(margin: 400);
-        _log.Room = 10_000;
+        _log.FreeSpace = 10_000;
         PersistBatch taken = Entries(1, first: 1, count: 1, bytes: 5_000);
         (taken.LeavesFree, taken.FullBelow) = (4_000, 4_800);
         work.Add(taken);
@@ -203,12 +203,12 @@ public sealed class LogWorkTests : IDisposable
         Assert.True(work.Step(_now).Refused);
 
         // A snapshot has been written, and free space is measured again automatically.
-        _log.Room = 9_000;
+        _log.FreeSpace = 9_000;
         Assert.False(work.IsDue(_now));
         Assert.Equal(2, work.Step(_now += Retry).Ticket);
         Assert.False(work.IsFull);
 
-        _log.Room = 100;
+        _log.FreeSpace = 100;
         var noop = new PersistBatch { Ticket = 3, LeavesFree = 4_000, FullBelow = 4_800 };
         noop.Add(new Entry(new LogPosition(2, 3), EntryKind.Noop, default));
         work.Add(noop);
@@ -235,7 +235,7 @@ public sealed class LogWorkTests : IDisposable
         LogWork work = Begin();
         work.Add(Entries(1, first: 1, count: 1, bytes: 1000));
         work.Add(Entries(2, first: 2, count: 1));
-        _log.Room = 500;
+        _log.FreeSpace = 500;
         Assert.True(work.Step(_now).Refused);
         work.BeginStop();
         Assert.True(work.IsDue(_now));
@@ -291,9 +291,9 @@ public sealed class LogWorkTests : IDisposable
     {
         LogWork work = Begin(bytesMax: 270);
         work.Add(Entries(1, first: 1, count: 5, bytes: 100));
-        _log.Room = 300;
+        _log.FreeSpace = 300;
         Assert.Equal(new LogStep(0, Synced: true, Refused: true), work.Step(_now));
-        _log.Room = 5000;
+        _log.FreeSpace = 5000;
         Assert.Equal(1, work.Step(_now += Retry).Ticket);
         Assert.Equal(["1..2", "sync", "3..4", "5..5", "sync"], _log.Calls);
     }
@@ -308,10 +308,10 @@ public sealed class LogWorkTests : IDisposable
         PersistBatch batch = Entries(1, first: 6, count: 5, bytes: 100);
         batch.TruncateFrom = 6;
         work.Add(batch);
-        _log.Room = 300;
+        _log.FreeSpace = 300;
         Assert.True(work.Step(_now).Refused);
         work.Add(new PersistBatch { Ticket = 2, DropBefore = 10 });
-        _log.RoomOfCut = 500;
+        _log.SpaceFreedByCut = 500;
         Assert.Equal(1, work.Step(_now).Ticket);
         Assert.Equal(["cut 6, 6..7", "sync", "drop 6", "cut 6", "cut 6, 6..7", "8..9", "10..10", "sync"], _log.Calls);
     }
@@ -349,7 +349,7 @@ public sealed class LogWorkTests : IDisposable
     public void A_stop_that_gives_up_does_not_record_the_commit_index()
     {
         LogWork work = Begin();
-        _log.Room = 10;
+        _log.FreeSpace = 10;
         work.Add(Entries(1, first: 1, count: 1, bytes: 100));
         work.BeginStop(committed: 1);
         work.Step(_now);
@@ -362,7 +362,7 @@ public sealed class LogWorkTests : IDisposable
     public void A_log_that_has_no_space_for_a_command_releases_what_it_can()
     {
         LogWork work = Begin();
-        (_log.Room, _log.RoomHeldBack) = (1000, 5000);
+        (_log.FreeSpace, _log.ReservedSpace) = (1000, 5000);
         PersistBatch batch = Entries(1, first: 1, count: 1, bytes: 500);
         batch.LeavesFree = batch.FullBelow = 2000;
         work.Add(batch);

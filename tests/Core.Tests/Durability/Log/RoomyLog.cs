@@ -7,21 +7,21 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Persistence;
 
 /// <summary>A fake log with a configurable amount of free space, which records its calls.</summary>
-internal sealed class RoomyLog : ILogStorage
+internal sealed class FreeSpaceLog : ILogStorage
 {
     public List<string> Calls { get; } = [];
 
     /// <summary>The commit index of each accepted write.</summary>
     public List<long> Committed { get; } = [];
 
-    public long Room { get; set; } = long.MaxValue / 2;
+    public long FreeSpace { get; set; } = long.MaxValue / 2;
 
     public long FreeBytes
     {
         get
         {
             Looks++;
-            return IsBoundless ? long.MaxValue : Room;
+            return IsBoundless ? long.MaxValue : FreeSpace;
         }
     }
 
@@ -31,11 +31,11 @@ internal sealed class RoomyLog : ILogStorage
     /// <summary>Whether the log is unable to measure its free space.</summary>
     public bool IsBoundless { get; set; }
 
-    public long RoomOfDrop { get; set; }
+    public long SpaceFreedByDrop { get; set; }
 
-    public long RoomOfCut { get; set; }
+    public long SpaceFreedByCut { get; set; }
 
-    public long RoomHeldBack { get; set; }
+    public long ReservedSpace { get; set; }
 
     public bool RejectsDrops { get; set; }
 
@@ -47,18 +47,18 @@ internal sealed class RoomyLog : ILogStorage
 
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => new(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
 
-    public void GiveBack() => (Room, RoomHeldBack) = (Room + RoomHeldBack, 0);
+    public void GiveBack() => (FreeSpace, ReservedSpace) = (FreeSpace + ReservedSpace, 0);
 
     public void Write(PersistBatch batch)
     {
         long bytes = batch.Fills.Sum(fill => (long)fill.Size);
         foreach (ref readonly Entry entry in batch.Entries) bytes += entry.Size;
-        if (bytes > Room || (batch.DropBefore is not null && RejectsDrops)) throw new DiskFullException("no room");
+        if (bytes > FreeSpace || (batch.DropBefore is not null && RejectsDrops)) throw new DiskFullException("no room");
         if (batch.TruncateFrom is not null && RejectsCuts) throw new DiskFullException("no room");
         LargestWrite = Math.Max(LargestWrite, bytes);
-        Room -= bytes;
-        if (batch.DropBefore is not null) Room += RoomOfDrop;
-        if (batch.TruncateFrom is not null) Room += RoomOfCut;
+        FreeSpace -= bytes;
+        if (batch.DropBefore is not null) FreeSpace += SpaceFreedByDrop;
+        if (batch.TruncateFrom is not null) FreeSpace += SpaceFreedByCut;
         Committed.Add(batch.Committed);
         Calls.Add(string.Join(", ", Parts(batch)));
     }

@@ -172,7 +172,7 @@ public sealed class NodeSavingTests
         leader.Node.OnRoom(0);
         leader.Submit(1);
         leader.Pump();
-        Assert.Equal((0L, 0L, false), RoomKeptBy(leader.Batches[^1]));
+        Assert.Equal((0L, 0L, false), SpaceReservedBy(leader.Batches[^1]));
         leader.Node.IsStorageFull = true;
         leader.Acknowledge();
         Assert.Equal([(1, CommandStatus.Applied)], leader.Commands);
@@ -286,10 +286,10 @@ public sealed class NodeSavingTests
 
         (bool TakesCommand, bool IsFull) OnDisk(long free)
         {
-            using var log = new Persistence.RoomyLog { Room = free };
-            var room = new LogFreeSpace(log, new LogWorkOptions());
-            room.OnAdded(node.Batches[^1]);
-            return (room.Admits(Persistence.Batches.Only("Command"), 100), room.IsFull);
+            using var log = new Persistence.FreeSpaceLog { FreeSpace = free };
+            var freeSpace = new LogFreeSpace(log, new LogWorkOptions());
+            freeSpace.OnAdded(node.Batches[^1]);
+            return (freeSpace.Admits(Persistence.Batches.Only("Command"), 100), freeSpace.IsFull);
         }
     }
 
@@ -309,7 +309,7 @@ public sealed class NodeSavingTests
             node.Append();
             node.Commit();
             node.Pump();
-            return RoomKeptBy(node.Batches[^1]);
+            return SpaceReservedBy(node.Batches[^1]);
         }
     }
 
@@ -398,7 +398,7 @@ public sealed class NodeSavingTests
     private static void Scrub(ScriptedNode node, SnapshotId corrupted) =>
         node.Node.OnSnapshot(new SnapshotResult.Scrubbed(new ScrubStep(1, EndsPass: true, DamagedSnapshot: corrupted)), node.Now);
 
-    private static (long FullBelow, long LeavesFree, bool IsBeside) RoomKeptBy(PersistBatch batch) =>
+    private static (long FullBelow, long LeavesFree, bool IsBeside) SpaceReservedBy(PersistBatch batch) =>
         (batch.FullBelow, batch.LeavesFree, batch.IsBesideSnapshot);
 
     /// <summary>Ends the pass, and asserts that the requested snapshots end at these indices.</summary>

@@ -184,12 +184,12 @@ internal sealed class ApplierProperty
 
     private void OfferUnfitSessions()
     {
-        int room = _dice.Between(1, 2);
-        Applier other = NewApplier(_options with { SessionsMax = room }, out _);
+        int capacity = _dice.Between(1, 2);
+        Applier other = NewApplier(_options with { SessionsMax = capacity }, out _);
         if (Thrown.By<InvalidDataException>(() => other.BeginRestore().Read(SnapshotSection.Sessions, _dice.Bytes(0, 7))) is null)
             throw Wrong("sessions without their branch are taken");
-        if (Thrown.By<InvalidDataException>(() => Restore(other, _applier.Capture())) is null != _sessions.Count <= room)
-            throw Wrong($"a node with room for {room} sessions is wrong about taking {_sessions.Count}");
+        if (Thrown.By<InvalidDataException>(() => Restore(other, _applier.Capture())) is null != _sessions.Count <= capacity)
+            throw Wrong($"a node with room for {capacity} sessions is wrong about taking {_sessions.Count}");
     }
 
     /// <summary>Checks that a snapshot records the lack of data, and that restoring a snapshot with data clears it (W1).</summary>

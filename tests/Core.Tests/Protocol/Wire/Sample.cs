@@ -311,8 +311,8 @@ internal static class SampleGenerators
         LogPosition last = previous;
         for (int i = 0; i < entries.Length; i++)
         {
-            long room = term - last.Term;
-            last = new LogPosition(Math.Max(last.Term + Math.Min(room, bodies[i].TermStep), 1), last.Index + 1);
+            long headroom = term - last.Term;
+            last = new LogPosition(Math.Max(last.Term + Math.Min(headroom, bodies[i].TermStep), 1), last.Index + 1);
             entries[i] = new Entry(last, bodies[i].Kind, bodies[i].Kind is EntryKind.Noop or EntryKind.Omitted ? (byte[])[] : bodies[i].Payload);
         }
 

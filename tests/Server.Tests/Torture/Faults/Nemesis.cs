@@ -130,7 +130,7 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
         await lasting();
         foreach (TortureNode node in victims)
         {
-            node.Volume.MakeRoom();
+            node.Volume.FreeUpSpace();
             node.DiskTurn.Release();
         }
     }

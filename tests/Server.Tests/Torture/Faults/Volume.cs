@@ -26,7 +26,7 @@ internal sealed class Volume : IDisposable
 
     public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_keeper!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    public void MakeRoom() => _disk.MakeRoom(_keeper!);
+    public void FreeUpSpace() => _disk.FreeUpSpace(_keeper!);
 
     public void Dispose() => _keeper?.Dispose();
 }

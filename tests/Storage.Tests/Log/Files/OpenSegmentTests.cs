@@ -19,17 +19,17 @@ public sealed class OpenSegmentTests : IDisposable
     [Fact]
     public void The_end_of_a_segment_is_reserved_for_control_records_and_an_empty_segment_accepts_any_size()
     {
-        Assert.Equal((true, true), (_segment.HasRoomFor(99_999), _segment.HasRoomForNote(99_999)));
+        Assert.Equal((true, true), (_segment.HasSpaceFor(99_999), _segment.HasSpaceForControlRecord(99_999)));
         _segment.Append(Bytes(488));
-        Assert.Equal((true, false), (_segment.HasRoomFor(15_384 - 768), _segment.HasRoomFor(15_385 - 768)));
-        Assert.Equal((true, false), (_segment.HasRoomForNote(15_384), _segment.HasRoomForNote(15_385)));
+        Assert.Equal((true, false), (_segment.HasSpaceFor(15_384 - 768), _segment.HasSpaceFor(15_385 - 768)));
+        Assert.Equal((true, false), (_segment.HasSpaceForControlRecord(15_384), _segment.HasSpaceForControlRecord(15_385)));
     }
 
     [Fact]
     public void A_segment_that_one_write_has_enlarged_still_has_space_for_control_records()
     {
         _segment.Append(Bytes(20_000));
-        Assert.Equal((true, false), (_segment.HasRoomForNote(768), _segment.HasRoomForNote(769)));
+        Assert.Equal((true, false), (_segment.HasSpaceForControlRecord(768), _segment.HasSpaceForControlRecord(769)));
     }
 
     [Theory]

@@ -77,8 +77,8 @@ internal sealed partial class LogLifeProperty
     {
         JournalRecord before = _journal[_before.Count - 1];
         JournalRecord? drop = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop);
-        bool isNews = index > before.After.First, freesRoom = FirstToKeep(before.After, index, before.Segment) > before.After.FirstSegment;
-        if (drop is null ? isNews || (freesRoom && !_mayKeepMore) : drop.Index != index || (IsAtEase && !isNews && !freesRoom))
+        bool isNews = index > before.After.First, freesSpace = FirstToKeep(before.After, index, before.Segment) > before.After.FirstSegment;
+        if (drop is null ? isNews || (freesSpace && !_mayKeepMore) : drop.Index != index || (IsAtEase && !isNews && !freesSpace))
             throw Broken($"is told that entries before {index} are not needed, and writes {drop?.ToString() ?? "nothing"}");
         if (!isAlone) return;
         Vouch();
@@ -104,8 +104,8 @@ internal sealed partial class LogLifeProperty
     {
         if (_random.Chance(0.3)) GenerateFreeBytes();
         LogState state = State;
-        bool hasRoom = _watch.FreeBytes >= NewFileBytes || _watch.CountFiles(".old") > 0;
-        bool closesEarly = IsHeldBack && state is { First: > 1, Entries: [] } && hasRoom;
+        bool hasSpace = _watch.FreeBytes >= NewFileBytes || _watch.CountFiles(".old") > 0;
+        bool closesEarly = IsHeldBack && state is { First: > 1, Entries: [] } && hasSpace;
         bool canDrop = state.First > 1 && FirstToKeep(state, state.First, _journal.Last.Segment) > state.FirstSegment;
         if (Call(_log!.GiveBack) != Outcome.Done) return;
         bool hasWritten = _journal.Count > _before.Count, hasDropped = State.FirstSegment > state.FirstSegment;

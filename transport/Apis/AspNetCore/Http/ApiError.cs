@@ -26,7 +26,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
 
     public static ApiError TooLarge(string message) => new(StatusCodes.Status413PayloadTooLarge, ErrorCodes.TooLarge, message);
 
-    public static ApiError NoRoom { get; } = new(StatusCodes.Status429TooManyRequests, ErrorCodes.Overloaded,
+    public static ApiError NoCapacity { get; } = new(StatusCodes.Status429TooManyRequests, ErrorCodes.Overloaded,
         "too many large requests and responses are in progress on this node (raft.backpressure.max_pending_write_bytes); "
         + "the request was not executed, so retry it");
 

@@ -37,7 +37,7 @@ internal static class EntriesResponse
         using JsonResponseWriter response = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!response.Begin(bytes: 0, opensObject: false))
             return;
-        await response.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
+        await response.WriteItemsAsync(entry, limits.ResponsePool).ConfigureAwait(false);
         await response.EndAsync(closesObject: false).ConfigureAwait(false);
     }
 

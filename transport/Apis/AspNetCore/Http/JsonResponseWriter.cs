@@ -66,7 +66,7 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
     public bool Begin(long bytes, bool opensObject = true)
     {
         if (!memory.TryHold(ref _held, bytes))
-            throw new ApiException(ApiError.NoRoom);
+            throw new ApiException(ApiError.NoCapacity);
         context.Response.ContentType = ApiResponse.Json;
         if (HttpMethods.IsHead(context.Request.Method))
             return false;
@@ -108,12 +108,12 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
     }
 
     /// <summary>Writes items from the store, with commas between them, but none before the first or after the last.</summary>
-    public async ValueTask WriteItemsAsync(StoredPage page, ResponseMemoryPool room, EntryJson? format = null)
+    public async ValueTask WriteItemsAsync(StoredPage page, ResponseMemoryPool pool, EntryJson? format = null)
     {
         Json.Flush();
         try
         {
-            await LongResponse.OutputOf(context, room, cancellationToken).WriteAsync(page.List, page.Count, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
+            await LongResponse.OutputOf(context, pool, cancellationToken).WriteAsync(page.List, page.Count, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
         }
         catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
         {

@@ -14,16 +14,16 @@ internal static class LongResponse
     /// </summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 256, gracePeriod: TimeSpan.FromSeconds(10));
 
-    public static ResponseWriter OutputOf(HttpContext context, ResponseMemoryPool room, CancellationToken cancellationToken)
+    public static ResponseWriter OutputOf(HttpContext context, ResponseMemoryPool pool, CancellationToken cancellationToken)
     {
         context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = SlowestClient;
-        return new ResponseWriter(context.Response.BodyWriter, room, cancellationToken);
+        return new ResponseWriter(context.Response.BodyWriter, pool, cancellationToken);
     }
 
     /// <summary>Creates a scope that is disposed when the request ends, and sets it as a feature of the request.</summary>
     public static ResponseScope ScopeOf(HttpContext context, StoreService service, HttpRequestLimits limits)
     {
-        ResponseScope scope = new(service, limits.Room);
+        ResponseScope scope = new(service, limits.ResponsePool);
         context.Response.RegisterForDispose(scope);
         context.Features.Set(scope);
         return scope;

@@ -103,7 +103,7 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     public TxnRules Transactions { get; init; } = new(KeyBytesMax, ValueBytesMax);
 
     /// <summary>The memory for entries and events that are streamed from the store.</summary>
-    public ResponseMemoryPool Room { get; init; } = new(16 << 20);
+    public ResponseMemoryPool ResponsePool { get; init; } = new(16 << 20);
 
     /// <summary>
     /// The budget for etcd API responses that are buffered whole. Their readers may stall for a long time, and must not use up the budget for requests.
@@ -121,15 +121,15 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     /// <summary>Shrinks the limits for responses under memory pressure. Null while the node is starting.</summary>
     public HeapAccount? Heap
     {
-        get => Room.Heap;
-        set => GatheredMemory.Heap = Room.Heap = value;
+        get => ResponsePool.Heap;
+        set => GatheredMemory.Heap = ResponsePool.Heap = value;
     }
 
     public static HttpRequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(MemoryPlan.BuffersOf(options).RequestBytes))
         {
             Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),
-            Room = new ResponseMemoryPool(MemoryPlan.BuffersOf(options).StreamedBytes),
+            ResponsePool = new ResponseMemoryPool(MemoryPlan.BuffersOf(options).StreamedBytes),
             GatheredMemory = new ByteBudget(MemoryPlan.BuffersOf(options).GatheredBytes),
             WindowBytes = MemoryPlan.WindowBytesOf(options),
             GatheredBytesMax = ResponseSizeLimit.BytesOf(options),

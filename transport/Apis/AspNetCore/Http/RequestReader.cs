@@ -64,7 +64,7 @@ internal static class RequestReader
         // A short body is not charged to a budget, so its caller need not be looked up.
         ByteBudget memory = context.Request.ContentLength <= ByteBudget.FreeBytes ? limits.Memory : limits.MemoryFor(context);
         if (!memory.HasRoomFor(context.Request.ContentLength ?? 0))
-            throw new ApiException(ApiError.NoRoom);
+            throw new ApiException(ApiError.NoCapacity);
 
         // The bytes received are charged, not the announced length. Otherwise a few slow bodies would block all others.
         long held = 0;
@@ -74,10 +74,10 @@ internal static class RequestReader
             ReadResult read = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
             while (!read.IsCompleted && read.Buffer.Length <= bytesMax)
             {
-                bool hasRoom = memory.TryHold(ref held, read.Buffer.Length);
-                reader.AdvanceTo(hasRoom ? read.Buffer.Start : read.Buffer.End, read.Buffer.End);
-                if (!hasRoom)
-                    throw new ApiException(ApiError.NoRoom);
+                bool hasCapacity = memory.TryHold(ref held, read.Buffer.Length);
+                reader.AdvanceTo(hasCapacity ? read.Buffer.Start : read.Buffer.End, read.Buffer.End);
+                if (!hasCapacity)
+                    throw new ApiException(ApiError.NoCapacity);
                 read = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
             }
 

@@ -57,7 +57,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, 
         {
             // The JSON writer would not put a comma after this value, which is safe because it is the last property of its object.
             Json.WritePropertyName("previous"u8);
-            await _writer.WriteItemsAsync(stored, limits.Room).ConfigureAwait(false);
+            await _writer.WriteItemsAsync(stored, limits.ResponsePool).ConfigureAwait(false);
         }
         else if (put.Options.WithPrevious && _hasValues && response.Entry is { } previous)
         {

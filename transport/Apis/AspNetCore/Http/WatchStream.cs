@@ -83,7 +83,7 @@ internal sealed class WatchStream(
         RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
 
         // The events are looked up before anything is written, so that a compaction is reported as an error between two events.
-        using ResponseScope? scope = batch.Unread is null ? null : new(service, limits.Room);
+        using ResponseScope? scope = batch.Unread is null ? null : new(service, limits.ResponsePool);
         StoredPage? stored = scope is null ? null : new(new EventList(scope, batch.Revision, batch.Unread!), batch.Unread!.Count);
         _ = stored?.List.Measure(static _ => 0, countMax: 1);
         if (!_isInsideEvent)
@@ -103,7 +103,7 @@ internal sealed class WatchStream(
         }
 
         if (stored is not null)
-            await _writer.WriteItemsAsync(stored, limits.Room, _format).ConfigureAwait(false);
+            await _writer.WriteItemsAsync(stored, limits.ResponsePool, _format).ConfigureAwait(false);
         foreach (KeyEvent change in batch.Events)
             _format.Write(Json, change);
         if (batch.More)

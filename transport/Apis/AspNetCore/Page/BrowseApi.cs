@@ -50,7 +50,7 @@ internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
     {
         byte[] body = [.. JsonSerializer.SerializeToUtf8Bytes(response, type), (byte)'\n'];
         long held = 0;
-        if (!limits.Memory.TryHold(ref held, body.Length)) throw new ApiException(ApiError.NoRoom);
+        if (!limits.Memory.TryHold(ref held, body.Length)) throw new ApiException(ApiError.NoCapacity);
         try
         {
             context.Response.Headers.CacheControl = "no-store";

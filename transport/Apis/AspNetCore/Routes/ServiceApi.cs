@@ -108,7 +108,7 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
     private async Task WriteReadAsync(HttpContext context, ReadOnlyMemory<byte> json)
     {
         long held = 0;
-        if (!limits.GatheredMemory.TryHold(ref held, json.Length)) throw new ApiException(ApiError.NoRoom);
+        if (!limits.GatheredMemory.TryHold(ref held, json.Length)) throw new ApiException(ApiError.NoCapacity);
         try
         {
             await WriteAsync(context, json).ConfigureAwait(false);

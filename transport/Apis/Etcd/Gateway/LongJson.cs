@@ -44,7 +44,7 @@ internal sealed class LongJson
     {
         context.Response.ContentType = ApiResponse.Json;
         await context.Response.StartAsync(context.RequestAborted).ConfigureAwait(false);
-        ResponseWriter output = LongResponse.OutputOf(context, lists.Room, context.RequestAborted);
+        ResponseWriter output = LongResponse.OutputOf(context, lists.ResponsePool, context.RequestAborted);
         await new LongJson(lists, message, [], "\n"u8).WriteAsync(output, isExact: false).ConfigureAwait(false);
         await output.FlushAsync().ConfigureAwait(false);
     }
@@ -54,7 +54,7 @@ internal sealed class LongJson
     {
         LongJson line = new(lists, message, "{\"result\":"u8, "}\n"u8);
         await LineChunks.BeginAsync(context, line._text.WrittenCount + line._gaps.Sum(static gap => BytesOf(gap.Stored))).ConfigureAwait(false);
-        ResponseWriter output = LongResponse.OutputOf(context, lists.Room, cancellationToken);
+        ResponseWriter output = LongResponse.OutputOf(context, lists.ResponsePool, cancellationToken);
         await line.WriteAsync(output, isExact: true).ConfigureAwait(false);
         LineChunks.End(context);
         await output.FlushAsync().ConfigureAwait(false);

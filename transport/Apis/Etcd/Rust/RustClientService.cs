@@ -185,13 +185,13 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private async Task SendFromStoreAsync(EtcdCall call, long revision, UnreadEvents events, ServerCallContext context, CancellationToken cancellationToken)
     {
-        using ResponseScope scope = new(call.Keys.Service, node.Limits.Room);
+        using ResponseScope scope = new(call.Keys.Service, node.Limits.ResponsePool);
         await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Pool, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
     }
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
     {
-        StreamedResponse response = new(node.Limits.Room);
+        StreamedResponse response = new(node.Limits.ResponsePool);
         _ = response.Add(owner, field, ItemMessage.Pair, pairs);
         response.AttachTo(context, isWrite: false);
     }

@@ -56,7 +56,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {
-            (StreamedResponse lists, RangeResponse chunk) = (new(node.Limits.Room), new());
+            (StreamedResponse lists, RangeResponse chunk) = (new(node.Limits.ResponsePool), new());
             ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, left, ChunkBytesMax);
             left -= part.Count;
             bool isLast = left == 0 || !part.More;

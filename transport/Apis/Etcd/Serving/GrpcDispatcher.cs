@@ -79,7 +79,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (context.IsStranger && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
         if (method is not null && context.Connection.IsOnTrial && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
-            return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
+            return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoCapacity);
         if (method is null) return ServeOtherAsync(context);
         if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive)
             context.Stream = _owners.AddStream(context.Holder, context.Connection, http);
@@ -127,7 +127,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
         // An exception that a handler throws after its client has disconnected is not a failure of the node.
         if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
-        call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoRoom.Status : (int)status.StatusCode);
+        call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoCapacity.Status : (int)status.StatusCode);
     }
 
     /// <summary>

@@ -40,12 +40,12 @@ internal sealed class GrpcServer : IAsyncDisposable
         _methods = new GrpcMethods(node, services);
         _windows = new ByteBudget(node.Limits.WindowBytes);
         _wideBytes = (int)Math.Clamp(node.Limits.WindowBytes / WideWindowsMin, NarrowBytes, WideBytesMax);
-        (GrpcDispatcher dispatcher, Http2CallLimits room) = (new GrpcDispatcher(node, _methods), new Http2CallLimits(() => node.Limits.Heap));
+        (GrpcDispatcher dispatcher, Http2CallLimits callLimits) = (new GrpcDispatcher(node, _methods), new Http2CallLimits(() => node.Limits.Heap));
         _wide = new(() => Http2Server.StartAsync(_wideBytes, Around, dispatcher, node.Loggers));
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
         ConnectionDelegate Around(ConnectionDelegate http2) =>
-            LingeringClose.Around(PacedInput.Around(UnauthenticatedFrameThrottle.Around(room.Around(ResponseCoalescer.Around(http2)), _strangerTurns), _inputTurns));
+            LingeringClose.Around(PacedInput.Around(UnauthenticatedFrameThrottle.Around(callLimits.Around(ResponseCoalescer.Around(http2)), _strangerTurns), _inputTurns));
     }
 
     public async Task ServeAsync(ConnectionContext connection)

@@ -64,7 +64,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     };
 
     /// <summary>Counts the calls of one connection.</summary>
-    internal sealed class Share(Http2CallLimits room, ConnectionContext connection)
+    internal sealed class Share(Http2CallLimits callLimits, ConnectionContext connection)
     {
         private readonly ConnectionAuthentication? _authentication = connection.Features.Get<ConnectionAuthentication>();
         private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();
@@ -84,7 +84,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
         /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
         public bool TryBeginUnauthenticated(int weight, long nodeCallsMax) =>
-            room._strangers.Add(ref _strangerCalls.Value, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
+            callLimits._strangers.Add(ref _strangerCalls.Value, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
 
         /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
         public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);
@@ -99,9 +99,9 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         {
             // Trailers become available, even if there are none, once the client has ended its request.
             bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
-            if (isKept && !isStranger && room._halfOpen.Add(ref _halfOpenCalls.Value, weight) > room.HalfOpenCallsMax) _ = Close();
-            if (isKept) _ = ReleaseLaterAsync(isStranger ? room._strangers : room._halfOpen, isStranger ? _strangerCalls : _halfOpenCalls, weight);
-            else if (isStranger) _ = room._strangers.Add(ref _strangerCalls.Value, -weight);
+            if (isKept && !isStranger && callLimits._halfOpen.Add(ref _halfOpenCalls.Value, weight) > callLimits.HalfOpenCallsMax) _ = Close();
+            if (isKept) _ = ReleaseLaterAsync(isStranger ? callLimits._strangers : callLimits._halfOpen, isStranger ? _strangerCalls : _halfOpenCalls, weight);
+            else if (isStranger) _ = callLimits._strangers.Add(ref _strangerCalls.Value, -weight);
         }
 
         /// <summary>

@@ -45,7 +45,7 @@ internal static class LongProto
         int length = checked((int)AddFields(lists, message, segments));
         RequestNotes.Of(context)?.Bytes += length;
         await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
-        ResponseWriter output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
+        ResponseWriter output = new(context.Response.BodyWriter, lists.ResponsePool, cancellationToken);
         output.Write(PrefixOf(length));
         foreach ((byte[] bytes, StreamedResponse.StoredField? stored) in segments)
         {
@@ -58,13 +58,13 @@ internal static class LongProto
 
     /// <summary>Sends each item of a list as its own message, on a stream that has already started.</summary>
     /// <exception cref="RevisionCompactedException">The list's revision has been compacted. Nothing was sent.</exception>
-    public static Task WriteEachAsync(StoredList list, ItemMessage item, ResponseMemoryPool room, HttpContext context, CancellationToken cancellationToken)
+    public static Task WriteEachAsync(StoredList list, ItemMessage item, ResponseMemoryPool pool, HttpContext context, CancellationToken cancellationToken)
     {
         MessageFormat format = new(item);
         ListPart part = list.Measure(format.BytesOf);
         return StreamedResponse.ResetOnFailureAsync(context, async () =>
         {
-            ResponseWriter output = new(context.Response.BodyWriter, room, cancellationToken);
+            ResponseWriter output = new(context.Response.BodyWriter, pool, cancellationToken);
             await output.WriteAsync(list, part.Count, format).ConfigureAwait(false);
             await output.FlushAsync().ConfigureAwait(false);
         });

@@ -11,7 +11,7 @@ namespace DEngine.Etcd.Serving;
 internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpContext context) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan CapacityPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private ByteBudget? _budget;
@@ -44,7 +44,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
     /// </summary>
     public async ValueTask HoldAsync(long bytes, CancellationToken cancellationToken)
     {
-        while (!TryHold(bytes)) await Task.Delay(RoomInterval, cancellationToken).ConfigureAwait(false);
+        while (!TryHold(bytes)) await Task.Delay(CapacityPollInterval, cancellationToken).ConfigureAwait(false);
     }
 
     public void Dispose() => TryHold(0);

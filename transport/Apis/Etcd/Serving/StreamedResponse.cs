@@ -10,14 +10,14 @@ namespace DEngine.Etcd.Serving;
 /// Holds the lists of one message whose items are streamed from the store. The message itself contains everything else, and leaves those fields empty.
 /// <see cref="LongProto"/> and <see cref="LongJson"/> send the two together.
 /// </summary>
-internal sealed class StreamedResponse(ResponseMemoryPool room)
+internal sealed class StreamedResponse(ResponseMemoryPool pool)
 {
     /// <summary>The space that is allowed for everything but the lists in the response of the longest transaction.</summary>
     private const int FramingBytesMax = 64 << 10;
 
     private readonly Dictionary<IMessage, StoredField> _byOwner = new(ReferenceEqualityComparer.Instance);
 
-    public ResponseMemoryPool Room => room;
+    public ResponseMemoryPool ResponsePool => pool;
 
     /// <summary>Whether the message is the response to a write that has been applied. No error may then imply that the write failed.</summary>
     public bool IsWrite { get; private set; }

@@ -28,14 +28,14 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     public async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        Task<long> writing = WriteIfRoomAsync(by, destination, consistency, cancellationToken);
+        Task<long> writing = WriteWithinLimitAsync(by, destination, consistency, cancellationToken);
         return await context.Services.RunningCalls!.WaitAsync(writing, "The backup is incomplete.", cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
     /// Writes a backup unless too many are running. A backup whose caller has stopped waiting still counts, because it still holds its capture.
     /// </summary>
-    private async Task<long> WriteIfRoomAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    private async Task<long> WriteWithinLimitAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         try
         {

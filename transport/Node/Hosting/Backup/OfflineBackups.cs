@@ -61,7 +61,7 @@ internal static partial class OfflineBackups
         SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, rejectsUnusable: true, onProgress: onProgress);
         target.DeleteScratchFolder();
         change.Commit();
-        return (content, WarningOfRoom(target) ?? WarningOfPages(target));
+        return (content, FreeSpaceWarning(target) ?? WarningOfPages(target));
     }
 
     /// <summary>
@@ -97,7 +97,7 @@ internal static partial class OfflineBackups
         change.Commit();
         ILogger log = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
-        if ((WarningOfRoom(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
+        if ((FreeSpaceWarning(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
         foreach (string need in content.Machines.Needs) RestoredMachine(log, target.FullPath, need);
         foreach (string ofMachines in content.Machines.Warnings) RestoredWithWarning(log, target.FullPath, ofMachines);
         return content.Verifier.Last.Index + bumpRevision;
@@ -117,7 +117,7 @@ internal static partial class OfflineBackups
         OfflineDirectory target, string? rootPassword, EngineServices? services = null, Salvage? salvage = null)
     {
         string missing = target.Replace(staged => StageRecover(target, staged, rootPassword, services, salvage));
-        return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
+        return target.FindSnapshot() is { } found ? (found.Last.Index, missing, FreeSpaceWarning(target) ?? WarningOfOldFiles(target))
             : throw new IOException(
                 $"The recovered snapshot is missing from {target.FullPath}. "
                 + $"The old files are in {target.KeptPath}: move them back, and run the recovery again.");
@@ -192,7 +192,7 @@ internal static partial class OfflineBackups
         return content;
     }
 
-    private static string? WarningOfRoom(OfflineDirectory target)
+    private static string? FreeSpaceWarning(OfflineDirectory target)
     {
         (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + (HasPages(target) ? PagedStartReserveBytes : StartReserveBytes));
         return free >= needed ? null

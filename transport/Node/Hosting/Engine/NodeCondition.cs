@@ -54,7 +54,7 @@ internal sealed class NodeCondition(
     public string? WhyNotReady => Advised(Health switch
     {
         { Advice: Advice.AwaitLeader } => Recovering,
-        { Advice: Advice.MakeRoom } when Pressure == DiskPressure.Full => DiskFull,
+        { Advice: Advice.FreeDiskSpace } when Pressure == DiskPressure.Full => DiskFull,
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
     });
 
@@ -77,7 +77,7 @@ internal sealed class NodeCondition(
     };
 
     /// <summary>The reason why a lagging follower will not catch up by itself, or null if none is known.</summary>
-    public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
+    public string? WhyBehind => Pressure != DiskPressure.NoSpaceForState && !metrics.IsStorageFull ? null
         : "This node's disk has no space for the data that the leader sends. Free up space on the volume of its data directory; no restart is needed. "
             + "If the leader's log says that it lacks disk space to prepare a snapshot, free up space there first, because a reset does not help until then. "
             + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ToReplace}.";
@@ -122,7 +122,7 @@ internal sealed class NodeCondition(
         IsMajorityLost = metrics.IsMajorityLost,
         KnowsLeader = leader() is not null,
         IsDiskFull = Pressure != DiskPressure.None,
-        LacksSpaceForState = Pressure == DiskPressure.NoRoomForState,
+        LacksSpaceForState = Pressure == DiskPressure.NoSpaceForState,
         IsCatchingUp = counters.Lag.Stage != LagStage.None,
     };
 
@@ -130,10 +130,10 @@ internal sealed class NodeCondition(
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
-        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoRoomForState : OfStanding(health.Standing),
+        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoSpaceForState : OfStanding(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
-        Advice.None or Advice.AwaitLeader or Advice.MakeRoom => OfLostValue,
+        Advice.None or Advice.AwaitLeader or Advice.FreeDiskSpace => OfLostValue,
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
     };
 
@@ -185,7 +185,7 @@ internal sealed class NodeCondition(
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
-    private static string NoRoomForState =>
+    private static string NoSpaceForState =>
         "This node's disk has no space for the leader's state in addition to its own files. Enlarge the volume, or delete keys on the leader.";
 
     private static string DiskFull =>

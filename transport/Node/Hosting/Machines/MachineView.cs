@@ -164,9 +164,9 @@ internal sealed class MachineView
         var start = new ArrayBufferWriter<byte>();
         foreach (ReadOnlyMemory<byte> part in _state)
         {
-            int room = StateBytesMax - start.WrittenCount;
-            start.Write(part.Span[..Math.Min(part.Length, room)]);
-            if (part.Length > room) return new ByteExcerpt(start.WrittenMemory, Length: null);
+            int remainingBytes = StateBytesMax - start.WrittenCount;
+            start.Write(part.Span[..Math.Min(part.Length, remainingBytes)]);
+            if (part.Length > remainingBytes) return new ByteExcerpt(start.WrittenMemory, Length: null);
         }
 
         return new ByteExcerpt(start.WrittenMemory, start.WrittenCount);

@@ -30,11 +30,11 @@ internal sealed class EventList(ResponseScope scope, WatchRequest watch, IReadOn
     /// <summary>Returns the batch with its events loaded, for a front end that sends it as one frame.</summary>
     /// <exception cref="RevisionCompactedException">The events have been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public static WatchBatch Fill(StoreService service, ResponseMemoryPool room, WatchBatch batch)
+    public static WatchBatch Fill(StoreService service, ResponseMemoryPool pool, WatchBatch batch)
     {
         if (batch.Unread is not { } unread) return batch;
         List<KeyEvent> read = new(unread.Count);
-        using ResponseScope scope = new(service, room);
+        using ResponseScope scope = new(service, pool);
         _ = new EventList(scope, batch.Revision, unread).Peek(static _ => 0, unread.Count, long.MaxValue, read);
         return batch with { Events = read, Unread = null };
     }

@@ -35,7 +35,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     /// </summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan CapacityPollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _line = new(1);
@@ -107,7 +107,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
             while (true)
             {
                 if (TryTake(bytes, Turn) is { } share) return share;
-                await Task.Delay(RoomInterval, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(CapacityPollInterval, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -168,14 +168,14 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     }
 
     /// <summary>The memory for one buffer. Its holder must keep no reference to that buffer while it waits.</summary>
-    internal sealed class Share(ResponseMemoryPool room) : IDisposable
+    internal sealed class Share(ResponseMemoryPool pool) : IDisposable
     {
         /// <summary>The content, which is empty if nothing has been stored yet, or the memory has been reclaimed.</summary>
         public ReadOnlyMemory<byte> Bytes
         {
             get
             {
-                lock (room._gate) return Content;
+                lock (pool._gate) return Content;
             }
         }
 
@@ -194,18 +194,18 @@ internal sealed class ResponseMemoryPool(long bytesMax)
         public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> content)
         {
             int bytes = MemoryMarshal.TryGetArray(content, out ArraySegment<byte> part) ? part.Array!.Length : content.Length;
-            lock (room._gate)
+            lock (pool._gate)
             {
-                room.Remove(this);
-                _ = room.TryFree(bytes, TimeSpan.Zero);
-                room.Add(this, bytes);
+                pool.Remove(this);
+                _ = pool.TryFree(bytes, TimeSpan.Zero);
+                pool.Add(this, bytes);
                 return Content = content;
             }
         }
 
         public void Dispose()
         {
-            lock (room._gate) room.Remove(this);
+            lock (pool._gate) pool.Remove(this);
         }
     }
 }

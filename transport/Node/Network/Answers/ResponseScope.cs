@@ -9,18 +9,18 @@ namespace DEngine.Network.Answers;
 /// and every <see cref="StoredList"/> of the response reads from it. Thread-safe, because a request may end while another thread is still reading for it.
 /// </summary>
 /// <param name="service">The node's request service.</param>
-/// <param name="room">The front end's memory pool.</param>
+/// <param name="pool">The front end's memory pool.</param>
 /// <param name="isOneFrame">Whether the response is a single native frame. Such a response is built whole anyway, so it may borrow more than one piece.</param>
-internal sealed class ResponseScope(StoreService service, ResponseMemoryPool room, bool isOneFrame = false) : IResponseMemory, IDisposable
+internal sealed class ResponseScope(StoreService service, ResponseMemoryPool pool, bool isOneFrame = false) : IResponseMemory, IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly ResponseMemoryLoan _loan = new(room.Lender, isOneFrame ? long.MaxValue : ResponseMemoryPool.PieceBytesMax);
+    private readonly ResponseMemoryLoan _loan = new(pool.Lender, isOneFrame ? long.MaxValue : ResponseMemoryPool.PieceBytesMax);
     private StoreView? _view;
     private bool _hasEnded;
 
     public StoreService Service => service;
 
-    public ResponseMemoryPool Pool => room;
+    public ResponseMemoryPool Pool => pool;
 
     public bool IsOneFrame => isOneFrame;
 

@@ -8,7 +8,7 @@ namespace DEngine.Network.Answers;
 /// which is why only methods that do not wait touch values. After an exception, the response is incomplete, and the front end must not let the client mistake
 /// it for a complete one.
 /// </summary>
-internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, CancellationToken cancellationToken)
+internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool pool, CancellationToken cancellationToken)
 {
     /// <summary>Extra buffer space, because encoders request more than they write.</summary>
     private const int SlackBytes = 16 << 10;
@@ -42,7 +42,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
     {
         for (long left = itemCount; left > 0; list.Advance())
         {
-            if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
+            if (_unflushedBytes >= pool.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
             if (left < itemCount) Write(format.Separator);
             int count = WriteShortItems(list, left, format, out long nextBytes);
             if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
@@ -69,13 +69,13 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
                     // A native client's socket may complete a write on the loop's thread.
                     if (Poller.IsOnLoop) await Task.Yield();
                     share = share is null
-                        ? await room.TakeAsync(bytes, cancellationToken).ConfigureAwait(false)
-                        : await room.TakeAgainAsync(bytes, cancellationToken).ConfigureAwait(false);
+                        ? await pool.TakeAsync(bytes, cancellationToken).ConfigureAwait(false)
+                        : await pool.TakeAgainAsync(bytes, cancellationToken).ConfigureAwait(false);
                     isWritten = BeginWindow(share);
                 }
 
                 if (isWritten != true) continue;
-                room.Recycle(share!.Bytes);
+                pool.Recycle(share!.Bytes);
                 share.Dispose();
                 share = null;
                 if (isLast) return;
@@ -98,7 +98,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
     public async ValueTask FlushAsync()
     {
         _unflushedBytes = 0;
-        room.OnPieceSent();
+        pool.OnPieceSent();
         using CancellationTokenSource? slow = PieceTimeout is null ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         slow?.CancelAfter(PieceTimeout!.Value);
         try
@@ -108,7 +108,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
         }
         finally
         {
-            room.OnPieceTaken();
+            pool.OnPieceTaken();
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
     private int WriteShortItems(StoredList list, long countMax, IItemFormat format, out long bytes)
     {
         List<KeyEvent> items = [];
-        bytes = list.Peek(format.BytesOf, Math.Min(countMax, PieceItemsMax), room.PieceBytes, items);
+        bytes = list.Peek(format.BytesOf, Math.Min(countMax, PieceItemsMax), pool.PieceBytes, items);
         for (int i = 0; i < items.Count; i++)
         {
             if (i > 0) Write(format.Separator);
@@ -142,7 +142,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
                 read.SetTarget(items);
             }
 
-            ItemWindow encoded = new(room.ArrayOf(checked((int)bytes + SlackBytes)), offset);
+            ItemWindow encoded = new(pool.ArrayOf(checked((int)bytes + SlackBytes)), offset);
             format.Write(encoded, items[0]);
             return encoded.Window;
         });
@@ -152,7 +152,7 @@ internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool room, C
     private bool? WritePiece(ReadOnlyMemory<byte> window, int start, ref int sent)
     {
         if (window.IsEmpty) return null;
-        int count = Math.Min(start + window.Length - sent, room.PieceBytes);
+        int count = Math.Min(start + window.Length - sent, pool.PieceBytes);
         Write(window.Span.Slice(sent - start, count));
         sent += count;
         return sent == start + window.Length;

@@ -14,7 +14,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     /// </summary>
     private const int WindowItemsMin = 1 << 16, WindowShare = 16;
 
-    private readonly ResponseMemoryPool _room = scope.Pool;
+    private readonly ResponseMemoryPool _pool = scope.Pool;
 
     /// <summary>
     /// The addresses in the current window. The last window is not released explicitly, because the pool reclaims it when it needs the space.
@@ -59,7 +59,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
         byte[] addresses = new byte[lastOnTop.Count * sizeof(long)];
         while (lastOnTop.TryDequeue(out long address, out _)) _ = BitConverter.TryWriteBytes(addresses.AsSpan(lastOnTop.Count * sizeof(long)), address);
         _window?.Dispose();
-        (_window, _windowPosition) = (_room.Take(addresses.Length), position);
+        (_window, _windowPosition) = (_pool.Take(addresses.Length), position);
         _windowRoot.SetTarget(root);
         return _window.Keep(addresses);
     }

@@ -107,7 +107,7 @@ internal sealed partial class ClientConnection
                     using CancellationTokenSource? slow = _responseShare > 0 || _scope is { IsFree: false } ? new(_options.LongFrameTimeout) : null;
                     if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _responseShare);
-                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
+                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, ResponsePool!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
                     _longFrame = null;
                     _scope?.Clear();
                     _responses.OnSent(responseCount);
@@ -183,7 +183,7 @@ internal sealed partial class ClientConnection
             read.Outcome = result.Outcome;
 
             // The scope accounts only for the entries of pages.
-            if (result.Response is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasRoom: _scope is not null && result.Response is not { Pages.Count: 0 });
+            if (result.Response is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasCapacity: _scope is not null && result.Response is not { Pages.Count: 0 });
             _longFrame = LongFrameOf(read.Form, unread);
             return ReadStatus.Ready;
         }
@@ -208,10 +208,10 @@ internal sealed partial class ClientConnection
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
 
-    private ReadStatus Write(FrameBuffer frames, ReadForm read, in ReadResult result, bool hasRoom) =>
-        read.IsQuery ? WriteResponse(frames, read.Id, result.Response!, hasRoom)
-        : read.IsScan ? WritePage(frames, read.Id, result.Response!, hasRoom)
-        : WriteEntry(frames, read.Id, result.Entry, hasRoom);
+    private ReadStatus Write(FrameBuffer frames, ReadForm read, in ReadResult result, bool hasCapacity) =>
+        read.IsQuery ? WriteResponse(frames, read.Id, result.Response!, hasCapacity)
+        : read.IsScan ? WritePage(frames, read.Id, result.Response!, hasCapacity)
+        : WriteEntry(frames, read.Id, result.Entry, hasCapacity);
 
     private LongFrame LongFrameOf(ReadForm read, StoreResponse response)
     {
@@ -220,7 +220,7 @@ internal sealed partial class ClientConnection
         return new LongFrame(bytes, frame =>
         {
             StoreResponse whole = response with { Pages = [.. response.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
-            if (Write(frame, read, new ReadResult(null, whole), hasRoom: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
+            if (Write(frame, read, new ReadResult(null, whole), hasCapacity: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
         });
     }
 
@@ -231,25 +231,25 @@ internal sealed partial class ClientConnection
     private bool TryHoldResponse(long bytes) =>
         (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _memory.BytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _responseShare, bytes);
 
-    private ReadStatus WriteEntry(FrameBuffer frames, ulong id, in KeyValueEntry? found, bool hasRoom)
+    private ReadStatus WriteEntry(FrameBuffer frames, ulong id, in KeyValueEntry? found, bool hasCapacity)
     {
         KeyValueEntry entry = found.GetValueOrDefault();
         ReadOnlySpan<byte> value = entry.Value.Span;
         if (value.Length > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
-        if (!hasRoom && !TryHoldResponse(value.Length)) return ReadStatus.Overloaded;
+        if (!hasCapacity && !TryHoldResponse(value.Length)) return ReadStatus.Overloaded;
         if (found.HasValue && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
         else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, found.HasValue, entry.Revision), new(value));
         return ReadStatus.Ready;
     }
 
-    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreResponse response, bool hasRoom)
+    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreResponse response, bool hasCapacity)
     {
         RangeResult page = response.Pages[0];
         if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
 
         // If the response is too large, fall back to the older format, which can be truncated to fit a small frame.
-        if (SpeaksStore && WriteResponse(frames, id, response, hasRoom) is not ReadStatus.TooLarge and var status) return status;
-        if (!hasRoom && !TryHoldResponse(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
+        if (SpeaksStore && WriteResponse(frames, id, response, hasCapacity) is not ReadStatus.TooLarge and var status) return status;
+        if (!hasCapacity && !TryHoldResponse(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
         foreach (KeyValueEntry entry in page.Entries)
         {

@@ -50,7 +50,7 @@ internal sealed partial class ClientConnection
         if (!read.Response.IsEmpty)
         {
             _attachment.Write(read.Response.Span);
-            return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
+            return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasCapacity: false);
         }
 
         // A client of 0.4 sends one request for each event reader. Waiting readers may use half of the request slots, which leaves a quarter for queries.

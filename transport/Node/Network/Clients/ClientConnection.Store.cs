@@ -46,7 +46,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private LongFrame? _longFrame;
 
     /// <summary>The pool for responses that do not fit in the clients' memory budget. If it is null, such responses are rejected.</summary>
-    public ResponseMemoryPool? Room { get; init; }
+    public ResponseMemoryPool? ResponsePool { get; init; }
 
     /// <summary>Whether the client supports queries and watches. False if it uses an older wire version.</summary>
     public bool SpeaksStore { get; init; }
@@ -63,7 +63,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The lineage that was last reported to the client. Only the writing task uses it.</summary>
     public HistoryId ReportedHistory { get; set; }
 
-    private bool CanSendFromStore => Room is not null && _service.Store is not null;
+    private bool CanSendFromStore => ResponsePool is not null && _service.Store is not null;
 
     private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _responses.Wake, _responses.Close, _services.OnUnreadable);
 
@@ -126,7 +126,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         return null;
     }
 
-    private ResponseScope? NewScope() => CanSendFromStore ? new ResponseScope(_service, Room!, isOneFrame: true) : null;
+    private ResponseScope? NewScope() => CanSendFromStore ? new ResponseScope(_service, ResponsePool!, isOneFrame: true) : null;
 
     private void BeginLongQuery()
     {
@@ -137,10 +137,10 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         _ = _longResponse.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private ReadStatus WriteResponse(FrameBuffer frames, ulong id, StoreResponse response, bool hasRoom)
+    private ReadStatus WriteResponse(FrameBuffer frames, ulong id, StoreResponse response, bool hasCapacity)
     {
         StoreCodec.Write(new FieldWriter(_attachment), response);
-        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasRoom);
+        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasCapacity);
     }
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
@@ -155,16 +155,16 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private ReadStatus WriteEvents(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, Room!, batch));
-        return WriteWithAttachment(frames, new ClientWatchBatch(id), hasRoom: true);
+        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, ResponsePool!, batch));
+        return WriteWithAttachment(frames, new ClientWatchBatch(id), hasCapacity: true);
     }
 
-    private ReadStatus WriteWithAttachment<TMessage>(FrameBuffer frames, in TMessage message, bool hasRoom)
+    private ReadStatus WriteWithAttachment<TMessage>(FrameBuffer frames, in TMessage message, bool hasCapacity)
         where TMessage : struct, IMessage<TMessage>
     {
         int bytes = _attachment.WrittenCount;
         ReadStatus status = bytes > FrameFormat.PayloadBytesMax(_frameBytesMax) ? ReadStatus.TooLarge
-            : hasRoom || bytes <= ByteBudget.FreeBytes || TryHoldResponse(_responseShare + bytes) ? ReadStatus.Ready
+            : hasCapacity || bytes <= ByteBudget.FreeBytes || TryHoldResponse(_responseShare + bytes) ? ReadStatus.Ready
             : ReadStatus.Overloaded;
         if (status == ReadStatus.Ready) MessageEncoder.Write(frames, message, new(_attachment.WrittenSpan));
         if (bytes > ByteBudget.FreeBytes) _attachment = new ArrayBufferWriter<byte>();

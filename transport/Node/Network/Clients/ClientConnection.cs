@@ -158,10 +158,10 @@ internal sealed partial class ClientConnection : IFlushable
             if (error != FrameError.None) return CountUnreadable($"a frame is corrupted ({error})");
             bool wasLong = _requestShare > 0;
             Admission admission = !wasLong && reader.NeededBytes > ByteBudget.FreeBytes ? await AdmitLongAsync().ConfigureAwait(false) : default;
-            bool hasRoom = admission.IsAllowed && _memory.TryHold(ref _requestShare, reader.NeededBytes);
-            bool isLong = hasRoom && _requestShare > 0;
+            bool hasCapacity = admission.IsAllowed && _memory.TryHold(ref _requestShare, reader.NeededBytes);
+            bool isLong = hasCapacity && _requestShare > 0;
             if (isLong != wasLong || (isLong && verified > 0)) slow.CancelAfter(isLong ? _options.LongFrameTimeout : Timeout.InfiniteTimeSpan);
-            if (!hasRoom && !await RejectLongAsync(reader, admission).ConfigureAwait(false)) return null;
+            if (!hasCapacity && !await RejectLongAsync(reader, admission).ConfigureAwait(false)) return null;
         }
         while (await reader.ReceiveAsync(slow.Token).ConfigureAwait(false));
         return null;

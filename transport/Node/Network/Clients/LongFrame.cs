@@ -17,11 +17,11 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
     public long PayloadBytes => payloadBytes;
 
     /// <exception cref="IOException">The frame cannot be completed, so the connection has to be closed. The client then retries.</exception>
-    public async Task SendAsync(Stream stream, ResponseMemoryPool room, int frameBytesMax, TimeSpan pieceTimeout)
+    public async Task SendAsync(Stream stream, ResponseMemoryPool pool, int frameBytesMax, TimeSpan pieceTimeout)
     {
         int bytes = checked((int)payloadBytes + FramingBytes);
-        PipeWriter pieces = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: room.PieceBytes, leaveOpen: true));
-        ResponseWriter output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout };
+        PipeWriter pieces = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: pool.PieceBytes, leaveOpen: true));
+        ResponseWriter output = new(pieces, pool, CancellationToken.None) { PieceTimeout = pieceTimeout };
         try
         {
             await output.WriteLongAsync(bytes, offset =>

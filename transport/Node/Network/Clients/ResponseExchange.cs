@@ -24,7 +24,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int responseBytesMax, in
 
     private readonly Gate<TThreads> _gate = new();
     private readonly AsyncSignal<TThreads> _output = new();
-    private readonly AsyncSignal<TThreads> _room = new();
+    private readonly AsyncSignal<TThreads> _capacityAvailable = new();
     private readonly Queue<TRead> _servable = new();
     private readonly Stack<TRead> _spares = new();
     private FrameBuffer _pending = new(responseBytesMax);
@@ -66,7 +66,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int responseBytesMax, in
     }
 
     /// <summary>Completes when another request may be acceptable, or the exchange is closed. Only the reading task calls it.</summary>
-    public ValueTask WaitForCapacityAsync() => _room.WaitAsync();
+    public ValueTask WaitForCapacityAsync() => _capacityAvailable.WaitAsync();
 
     /// <summary>Completes when there may be something to send, or the exchange is closed. Only the writing task calls it.</summary>
     public ValueTask WaitAsync() => _output.WaitAsync();
@@ -107,7 +107,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int responseBytesMax, in
         TThreads.Step();
         Volatile.Write(ref _isClosed, true);
         _output.Set();
-        _room.Set();
+        _capacityAvailable.Set();
     }
 
     /// <summary>Returns the buffer to send next, to which the caller may add. It is valid until the next call. Only the writing task calls it.</summary>
@@ -136,7 +136,7 @@ internal sealed class ResponseExchange<TRead, TThreads>(int responseBytesMax, in
     {
         TThreads.Step();
         Interlocked.Add(ref _inFlight, -responses);
-        _room.Set();
+        _capacityAvailable.Set();
     }
 
     /// <summary>Returns a read object for reuse, or null if there is none. Only the reading task calls it.</summary>

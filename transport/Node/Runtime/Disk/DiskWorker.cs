@@ -21,7 +21,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     private readonly Action<TimeSpan>? _onSynced;
     private readonly Action<Exception> _onFailed;
     private readonly Action<ScrubStep>? _onScrubbed;
-    private readonly Action<long>? _onRoom;
+    private readonly Action<long>? _onFreeSpace;
     private readonly Submissions<PersistBatch, TThreads> _submissions = new();
     private readonly SyncThread? _syncThread;
     private readonly Thread _thread;
@@ -37,16 +37,16 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     /// <param name="onFailed">Called on the worker's thread when the disk can no longer be used. The thread then ends.</param>
     /// <param name="onSynced">Called on the worker's thread with the duration of each group commit.</param>
     /// <param name="onScrubbed">Called on the worker's thread for each piece of the log that has been scrubbed.</param>
-    /// <param name="onRoom">Called on the worker's thread with the number of free bytes, whenever the free space is checked.</param>
+    /// <param name="onFreeSpace">Called on the worker's thread with the number of free bytes, whenever the free space is checked.</param>
     /// <param name="syncThreadName">The name of the thread that syncs a memory-first log concurrently with its writes, or null for no such thread.</param>
     public DiskWorker(
         ILogStorage storage, LogWorkOptions options, string name, Action<long> onDurable, Action<bool> onFullChanged, Action<Exception> onFailed,
-        Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onRoom = null, string? syncThreadName = null)
+        Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onFreeSpace = null, string? syncThreadName = null)
     {
         _syncThread = syncThreadName is null ? null : new SyncThread(syncThreadName, _submissions.Wake);
         _loop = new LogLoop(new LogWork(storage, options, Now) { SyncThread = _syncThread }, this);
         _onScrubbed = onScrubbed;
-        _onRoom = onRoom;
+        _onFreeSpace = onFreeSpace;
         _onDurable = onDurable;
         _onFullChanged = onFullChanged;
         _onFailed = onFailed;
@@ -101,7 +101,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
 
     void ILogLoopHost.OnFullChanged(bool isFull) => _onFullChanged(isFull);
 
-    void ILogLoopHost.OnFreeSpaceChanged(long freeBytes) => _onRoom?.Invoke(freeBytes);
+    void ILogLoopHost.OnFreeSpaceChanged(long freeBytes) => _onFreeSpace?.Invoke(freeBytes);
 
     void ILogLoopHost.OnBuffered(int entries) => Volatile.Write(ref _buffered, entries);
 

@@ -15,7 +15,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
 {
     private readonly Gate<TThreads> _gate = new(poller);
     private readonly InboxQueue _queue = new(itemsMax, bytesMax, static () => Stopwatch.GetElapsedTime(0));
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacityAvailable;
 
     /// <inheritdoc/>
     public bool IsEmpty
@@ -74,15 +74,15 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         using (_gate.Hold())
         {
             if (!_queue.HoldsUpPeers) return Task.CompletedTask;
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _room.Task;
+            _capacityAvailable ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _capacityAvailable.Task;
         }
     }
 
     /// <inheritdoc/>
     public int Take(InboxItem[] output, TimeSpan wait)
     {
-        TaskCompletionSource? room;
+        TaskCompletionSource? capacityAvailable;
         int count;
         if (poller is not null) Poll(poller, wait);
         using (_gate.Hold())
@@ -90,27 +90,27 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
             // An event truncates its timeout to whole milliseconds, and the loop would spin for the remainder.
             if (poller is null && _queue.ShouldSleep(wait)) _gate.Wait(Waits.Round(wait, TimeSpan.MaxValue));
             count = _queue.Take(output);
-            room = _room;
-            _room = null;
+            capacityAvailable = _capacityAvailable;
+            _capacityAvailable = null;
         }
 
-        room?.SetResult();
+        capacityAvailable?.SetResult();
         return count;
     }
 
     /// <inheritdoc/>
     public void Close()
     {
-        TaskCompletionSource? room;
+        TaskCompletionSource? capacityAvailable;
         using (_gate.Hold())
         {
             _queue.Close();
-            room = _room;
-            _room = null;
+            capacityAvailable = _capacityAvailable;
+            _capacityAvailable = null;
             _gate.Wake();
         }
 
-        room?.SetResult();
+        capacityAvailable?.SetResult();
     }
 
     private void Poll(Poller sockets, TimeSpan wait)

@@ -12,7 +12,7 @@ internal sealed class SharedHeap : IDisposable
     private const double DataShare = 0.8, UsableShare = 0.95;
 
     /// <summary>With less free capacity than this, a write of typical size may be rejected.</summary>
-    private const long RoomBytesMin = 2 << 20;
+    private const long FreeBytesMin = 2 << 20;
 
     private const long BudgetBytesMin = 16 << 20;
     private const int Oldest = 2;
@@ -41,7 +41,7 @@ internal sealed class SharedHeap : IDisposable
         Interlocked.Increment(ref _nodes);
     }
 
-    private bool IsCrowdedOut => _memory.Budget!.DataBytes is var limit && limit < _whole.DataBytes && limit - _memory.DataBytes < RoomBytesMin;
+    private bool IsCrowdedOut => _memory.Budget!.DataBytes is var limit && limit < _whole.DataBytes && limit - _memory.DataBytes < FreeBytesMin;
 
     public static GCMemoryInfo LastFullCollection()
     {
@@ -71,13 +71,13 @@ internal sealed class SharedHeap : IDisposable
         if (_lastFull == (_lastFull = full.Index)) return false;
         MemoryBudget measured = _whole with
         {
-            Bytes = Math.Min(_whole.Bytes, Math.Max(BudgetBytesMin, 2 * RoomUpTo(UsableShare))),
-            DataBytes = Math.Clamp(dataBytes + RoomUpTo(DataShare), 0, _whole.DataBytes),
+            Bytes = Math.Min(_whole.Bytes, Math.Max(BudgetBytesMin, 2 * FreeBytesUpTo(UsableShare))),
+            DataBytes = Math.Clamp(dataBytes + FreeBytesUpTo(DataShare), 0, _whole.DataBytes),
             BufferFactor = _memory.Budget!.BufferFactor,
         };
         if (measured != _memory.Budget) _memory.Budget = measured;
         return true;
 
-        long RoomUpTo(double share) => ((long)(full.TotalAvailableMemoryBytes * share) - full.PromotedBytes) / Volatile.Read(ref _nodes);
+        long FreeBytesUpTo(double share) => ((long)(full.TotalAvailableMemoryBytes * share) - full.PromotedBytes) / Volatile.Read(ref _nodes);
     }
 }

@@ -157,11 +157,11 @@ public sealed class TimerTests
     [InlineData(true, true, true)]
     [InlineData(false, true, false)]
     [InlineData(true, false, false)]
-    public void A_leader_whose_disk_is_full_for_a_timeout_hands_over_if_the_others_have_committed_its_entries(bool haveRoom, bool staysFull, bool handsOver)
+    public void A_leader_whose_disk_is_full_for_a_timeout_hands_over_if_the_others_have_committed_its_entries(bool haveSpace, bool staysFull, bool handsOver)
     {
         ScriptedRaft node = Leading().Propose();
         node.Raft.IsStorageFull = true;
-        if (haveRoom) node.Accepted(2).Accepted(3);
+        if (haveSpace) node.Accepted(2).Accepted(3);
         Assert.False(HandsOver(node.TickInTouch(1900)));
         node.Raft.IsStorageFull = staysFull;
         Assert.Equal(handsOver, HandsOver(node.TickInTouch(100)));

@@ -190,7 +190,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
         {
-            using ResponseScope scope = new(call.Keys.Service, call.Node.Limits.Room);
+            using ResponseScope scope = new(call.Keys.Service, call.Node.Limits.ResponsePool);
             await WriteListAsync(revision, new EventList(scope, _watch!, revisions), revisions.Sum(static events => events.Count)).ConfigureAwait(false);
         }
         finally
@@ -264,7 +264,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     {
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
-        using ResponseScope scope = new(call.Keys.Service, call.Node.Limits.Room);
+        using ResponseScope scope = new(call.Keys.Service, call.Node.Limits.ResponsePool);
         await WriteListAsync(revision, new EventList(scope, revision, events), events.Count).ConfigureAwait(false);
     }
 
@@ -274,7 +274,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         do
         {
             long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : eventCount;
-            StreamedResponse lists = new(call.Node.Limits.Room);
+            StreamedResponse lists = new(call.Node.Limits.ResponsePool);
             response = new WatchResponse { Header = call.Header(revision), WatchId = id };
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
             if (lists.ExceedsMessage)
