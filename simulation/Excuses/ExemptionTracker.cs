@@ -65,7 +65,7 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// power loss may bring back another. They are removed by the next snapshot, not at startup.
     /// </summary>
     public bool ExcusesSnapshots(SimulatedNode node, int surplus) =>
-        Take(Exemption.SnapshotsLeftOver, node.Life > 1 && node.LifeOfLastSave != node.Life && surplus <= SurplusSnapshotsMax);
+        Take(Exemption.SnapshotsLeftOver, node.IncarnationNumber > 1 && node.IncarnationOfLastSave != node.IncarnationNumber && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
     /// Returns true if the disks of this plan can be so slow, without any fault, that a leader considers its disk hung and transfers leadership. A job may have

@@ -19,7 +19,7 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {
-    private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryIncarnation> _lives = [];
+    private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryIncarnation> _incarnations = [];
     private readonly List<DirectoryIncarnation>[,] _heard = new List<DirectoryIncarnation>[nodeCount, nodeCount];
     private readonly int[,] _told = new int[nodeCount, nodeCount];
 
@@ -44,14 +44,14 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         }
 
         _toldOff[position] = 0;
-        var life = new DirectoryIncarnation(truth.Identity, incarnation, truth.Past)
+        var directoryIncarnation = new DirectoryIncarnation(truth.Identity, incarnation, truth.Past)
         {
             IsStaleCopy = truth.IsStaleCopy,
             IsFromOtherCluster = truth.Home.Checker != checker,
             Losses = losses,
         };
-        _lives[(truth.Identity, incarnation)] = life;
-        return life;
+        _incarnations[(truth.Identity, incarnation)] = directoryIncarnation;
+        return directoryIncarnation;
     }
 
     /// <summary>Records that a frame is about to reach a node.</summary>
@@ -62,12 +62,12 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     public string? OnArriving(SimulatedNode node, int speaker, SimulatedFrame frame)
     {
         int listener = node.Position;
-        if (frame.Sender.Life is not { } life) return null;
+        if (frame.Sender.Incarnation is not { } directoryIncarnation) return null;
         List<DirectoryIncarnation> heard = _heard[listener, speaker] ??= [];
-        if (heard.Count == 0 || heard[^1] != life) heard.Add(life);
+        if (heard.Count == 0 || heard[^1] != directoryIncarnation) heard.Add(directoryIncarnation);
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
-        string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, life, kind);
-        if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], life.Losses);
+        string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, directoryIncarnation, kind);
+        if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], directoryIncarnation.Losses);
 
         // A notice from a node whose messages do not count is ignored, even if it is true.
         if (reason is null && kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes)))
@@ -122,29 +122,29 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         _told[(int)listener.Value - 1, (int)loser.Value - 1] >= checker.DiskOf((int)loser.Value - 1).Losses;
 
     /// <summary>
-    /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="life"/> or in any later
+    /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="directoryIncarnation"/> or in any later
     /// one.
     /// </summary>
-    public bool Knows(Member? named, DirectoryIncarnation life) =>
-        named is { } member && member.Identity == life.Directory && _lives.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
-        && !life.Continues(known);
+    public bool Knows(Member? named, DirectoryIncarnation directoryIncarnation) =>
+        named is { } member && member.Identity == directoryIncarnation.Directory && _incarnations.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
+        && !directoryIncarnation.Continues(known);
 
-    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> heard, NodeId speaker, in DirectoryStamp said, DirectoryIncarnation life, MessageKind kind)
+    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> heard, NodeId speaker, in DirectoryStamp said, DirectoryIncarnation directoryIncarnation, MessageKind kind)
     {
         Membership members = node.Node!.Raft.Membership;
 
         // A new directory does not claim to belong to any history, wherever it comes from.
-        if (life.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
-        if (life.IsStaleCopy && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on a stale copy of its directory";
+        if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
+        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasHeardLater(heard, directoryIncarnation))) return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
-        bool isOther = IsResponse(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
-            && !IsKnown(speaker, life.Directory);
+        bool isOther = IsResponse(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != directoryIncarnation.Directory
+            && !IsKnown(speaker, directoryIncarnation.Directory);
         return isOther ? "runs on a directory other than the one that the members know" : null;
     }
 
-    private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation life) =>
-        heard.Exists(other => other.Directory == life.Directory && !life.Continues(other));
+    private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation directoryIncarnation) =>
+        heard.Exists(other => other.Directory == directoryIncarnation.Directory && !directoryIncarnation.Continues(other));
 
     private static bool IsResponse(MessageKind kind) =>
         kind is MessageKind.VoteResponse or MessageKind.PreVoteResponse or MessageKind.AppendAccepted or MessageKind.AppendRejected
@@ -158,7 +158,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         NodeIdentity known = notice.Known;
         if (known != node.Identity) return !known.IsNone && !IsKnown(node.Id, node.Identity) && IsKnown(node.Id, known);
-        return _lives.TryGetValue((known, notice.Life), out DirectoryIncarnation? life) && !node.Truth.Past!.Continues(life);
+        return _incarnations.TryGetValue((known, notice.Life), out DirectoryIncarnation? directoryIncarnation) && !node.Truth.Past!.Continues(directoryIncarnation);
     }
 
     /// <summary>Returns true if the node may use this directory according to a configuration that is in effect somewhere, or may still take effect.</summary>

@@ -29,9 +29,9 @@ internal sealed class DirectoryIncarnation(NodeIdentity directory, Incarnation i
     /// <summary>Returns true if this incarnation is <paramref name="other"/> or descends from it.</summary>
     public bool Continues(DirectoryIncarnation other)
     {
-        for (DirectoryIncarnation? life = this; life is not null; life = life.Before)
+        for (DirectoryIncarnation? current = this; current is not null; current = current.Before)
         {
-            if (life == other) return true;
+            if (current == other) return true;
         }
 
         return false;

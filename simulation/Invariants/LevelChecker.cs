@@ -42,9 +42,9 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public bool HasAnyRunBelow(FeatureLevel level) => _programs.Values.Any(known => known < level);
 
-    public void OnStarted(NodeId node, Incarnation life, FeatureLevel known)
+    public void OnStarted(NodeId node, Incarnation incarnation, FeatureLevel known)
     {
-        _programs[(node, life)] = known;
+        _programs[(node, incarnation)] = known;
         _reported.Remove(node);
     }
 

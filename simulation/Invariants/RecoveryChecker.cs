@@ -44,7 +44,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
 
         // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
         // record.
-        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !corruptionKind.HasFlag(PastCorruption.Life))
+        if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !corruptionKind.HasFlag(PastCorruption.IncarnationRecord))
             throw new ViolationException($"REC {node} reports that it has lost entries, but its machine has not lost power");
         if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !excuses.ExcusesClaim(corruptionKind))
             throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");

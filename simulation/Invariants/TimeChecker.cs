@@ -47,11 +47,11 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private void CheckLeadershipTerm(SimulatedNode node, RaftNode raft, TimeSpan at)
     {
-        if (!_reigns.TryGetValue(raft.Term, out LeadershipTerm? reign) || reign.Leader != (node.Position, node.Life))
+        if (!_reigns.TryGetValue(raft.Term, out LeadershipTerm? reign) || reign.Leader != (node.Position, node.IncarnationNumber))
         {
             long first = raft.Log.LastIndex;
             while (first > raft.Log.FirstIndex && raft.Log[first - 1].Term == raft.Term) first--;
-            _reigns[raft.Term] = reign = new LeadershipTerm((node.Position, node.Life), raft.Log[first].Stamp.Time, at) { NextIndex = first };
+            _reigns[raft.Term] = reign = new LeadershipTerm((node.Position, node.IncarnationNumber), raft.Log[first].Stamp.Time, at) { NextIndex = first };
         }
 
         reign.RoundStarts.TryAdd(raft.Round, at);
@@ -65,7 +65,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
         if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
         if (_reigns.TryGetValue(heartbeat.Term, out LeadershipTerm? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
-            _heard[node.Position] = new Heard(node.Life, heartbeat.Term, sentAt);
+            _heard[node.Position] = new Heard(node.IncarnationNumber, heartbeat.Term, sentAt);
     }
 
     /// <summary>Records a vote that a node sends.</summary>
@@ -77,7 +77,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         _votes[(vote.Term, candidate)] = heard;
     }
 
-    private Heard HeardBy(SimulatedNode node, long term) => _heard[node.Position] is var heard && heard.Life == node.Life && heard.Term == term ? heard : default;
+    private Heard HeardBy(SimulatedNode node, long term) => _heard[node.Position] is var heard && heard.IncarnationNumber == node.IncarnationNumber && heard.Term == term ? heard : default;
 
     private void CheckEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
     {
@@ -146,7 +146,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private readonly record struct Written(double LeadMs, RecordedDate? Date);
 
     /// <summary>The last heartbeat that a node received in one incarnation, and the true time at which its round began.</summary>
-    private readonly record struct Heard(int Life, long Term, TimeSpan SentAt);
+    private readonly record struct Heard(int IncarnationNumber, long Term, TimeSpan SentAt);
 
     private sealed record LeadershipTerm((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)
     {

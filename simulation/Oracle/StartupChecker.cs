@@ -27,7 +27,7 @@ internal enum PastCorruption : byte
     Reach = 32,
 
     /// <summary>A log record that identifies a boot of the machine or a clean shutdown.</summary>
-    Life = 64,
+    IncarnationRecord = 64,
 }
 
 /// <summary>
@@ -41,7 +41,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
     public PastCorruption Corruption { get; } =
         past | (before.IsLogCorrupted ? PastCorruption.Log : 0) | (before.IsSnapshotCorrupted ? PastCorruption.Snapshot : 0) | (before.IsCopyCorrupted ? PastCorruption.Copy : 0)
-        | (before.EndsInDoubt ? PastCorruption.Doubt : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.Life : 0);
+        | (before.EndsInDoubt ? PastCorruption.Doubt : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.IncarnationRecord : 0);
 
     /// <summary>
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log

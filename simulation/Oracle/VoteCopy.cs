@@ -9,9 +9,9 @@ namespace DEngine.Simulation.Oracle;
 /// <param name="Standing">The on-disk code for what, if anything, the log is missing.</param>
 /// <param name="Reach">The address before which the log is durable.</param>
 /// <param name="Owner">The directory's identity.</param>
-/// <param name="Life">The directory's incarnation number.</param>
+/// <param name="IncarnationNumber">The directory's incarnation number.</param>
 /// <param name="Committed">The commit index, or 0 if it is unknown.</param>
-internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint Life, long Committed)
+internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint IncarnationNumber, long Committed)
 {
     public const string File = "hard-state";
     public const byte Whole = 1, MayBeFilled = 2, Incomplete = 3, WholeInMemory = 4, MayBeFilledInMemory = 5;

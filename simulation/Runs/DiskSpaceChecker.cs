@@ -113,7 +113,7 @@ internal static class DiskSpaceChecker
             return $"writes no checkpoint after {name}, although {dropped} of its {saved} bytes of data and history are gone";
 
         // After a crash or a snapshot from the leader, older checkpoints may remain until the next checkpoint.
-        if (node.Life > 1 || node.SnapshotsReceived > 0 || node.IsCorrupted) return null;
+        if (node.IncarnationNumber > 1 || node.SnapshotsReceived > 0 || node.IsCorrupted) return null;
         long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot).SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
         return older > FallbackCheckpointChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;
     }

@@ -34,7 +34,7 @@ internal sealed class SlowReaders(SimulatedWorld world, RunPlan plan, SimulatedN
 
             bool isReadable = node.Store.Newest is { Header.HasHistory: true, IsReleased: false };
             if (place.Reader is not null || world.IsSettled || !isReadable || !node.MustMatchModel) continue;
-            DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.SlowReaders, ((long)node.Life << 8) + node.Position, ++_ordinal);
+            DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.SlowReaders, ((long)node.IncarnationNumber << 8) + node.Position, ++_ordinal);
             TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
             TimeSpan pause = random.Between(timeout / 8, timeout * PauseTimeoutsMax);
             place = (new SlowReader(node, world.Contents, ref random), pause, world.Queue.Now + pause);

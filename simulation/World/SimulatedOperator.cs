@@ -50,7 +50,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
     private void Ask(SimulatedNode node, Request request)
     {
-        if (request.Leader is not { Node: not null } leader || leader.Life != request.Life)
+        if (request.Leader is not { Node: not null } leader || leader.IncarnationNumber != request.IncarnationNumber)
         {
             if (world.LeaderOr(-1) is not (>= 0 and var position)) return;
             leader = world.Nodes[position];
@@ -92,7 +92,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
         public SimulatedNode? Leader { get; set; }
 
-        public int Life { get; private set; }
+        public int IncarnationNumber { get; private set; }
 
         public Replacement? Replacement { get; private set; }
 
@@ -101,7 +101,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         public void Turn(SimulatedNode leader, Replacement replacement)
         {
             Leader = leader;
-            Life = leader.Life;
+            IncarnationNumber = leader.IncarnationNumber;
             Replacement = replacement;
         }
     }

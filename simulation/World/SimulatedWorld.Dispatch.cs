@@ -179,7 +179,7 @@ internal sealed partial class SimulatedWorld
             case EventKind.RequestArrives when _requests[happened.Number] is { Wire: > 0 and var wire } && !Wires.Delivers(wire):
                 break;
             case EventKind.RequestArrives:
-                _pending.Add(happened.Number, (node.Position, node.Life, Queue.Now));
+                _pending.Add(happened.Number, (node.Position, node.IncarnationNumber, Queue.Now));
                 if (_requests[happened.Number] is { Kind: RequestKind.Command or RequestKind.Repetition } attempt)
                     Commands.Rejections.OnAttempt(happened.Number, attempt.Client, attempt.Payload.Span);
                 node.OnRequest(happened.Number, _requests[happened.Number]);

@@ -48,7 +48,7 @@ internal sealed partial class SimulatedWorld
         if (step.What == Forgery.CopyOfDirectory)
         {
             _copied.Add(liar.Id);
-            var copy = new SenderDirectory(NextLife(stamp, (uint)step.By), Life: null);
+            var copy = new SenderDirectory(NextIncarnation(stamp, (uint)step.By), Incarnation: null);
             Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, copy, IsForged: true));
             return;
         }
@@ -70,7 +70,7 @@ internal sealed partial class SimulatedWorld
         Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, sender, IsForged: true));
     }
 
-    private static DirectoryStamp NextLife(in DirectoryStamp stamp, uint nonce) => stamp with
+    private static DirectoryStamp NextIncarnation(in DirectoryStamp stamp, uint nonce) => stamp with
     {
         Incarnation = new Incarnation(stamp.Incarnation.Starts + 1, nonce, stamp.Incarnation.Level),
         Past = stamp.Past.After(stamp.Incarnation),

@@ -31,7 +31,7 @@ internal sealed partial class SimulatedWorld
     /// Returns the nonce that distinguishes an incarnation of a node's data directory from others with the same start count. Incarnation 0 is the first in
     /// which the node has run.
     /// </summary>
-    public uint NonceOf(int position, int life) => (uint)_streams.Of(Concern.Incarnation, position, life).NextUInt64();
+    public uint NonceOf(int position, int incarnation) => (uint)_streams.Of(Concern.Incarnation, position, incarnation).NextUInt64();
 
     /// <summary>The history of a cluster that was formed before the run.</summary>
     private HistoryId FormedHistory()

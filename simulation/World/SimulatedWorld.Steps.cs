@@ -351,7 +351,7 @@ internal sealed partial class SimulatedWorld
     private void StartNode(SimulatedNode node)
     {
         if (node.Node is not null || node.IsBroken || node.Aftermath == Aftermath.Down) return;
-        DeterministicRandom random = _streams.Of(Concern.ClockOffset, node.Position, node.Life);
+        DeterministicRandom random = _streams.Of(Concern.ClockOffset, node.Position, node.IncarnationNumber);
         node.Clock.Restart(Queue.Now, random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)));
         try
         {

@@ -292,11 +292,11 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Returns whether a request that reached the given incarnation of a node is still unanswered.</summary>
-    public bool HasPendingRequest(int position, int life)
+    public bool HasPendingRequest(int position, int incarnation)
     {
         foreach ((int node, int asked, _) in _pending.Values)
         {
-            if (node == position && asked == life) return true;
+            if (node == position && asked == incarnation) return true;
         }
 
         return false;
@@ -319,10 +319,10 @@ internal sealed partial class SimulatedWorld
                 throw new ViolationException($"ROOM {node.Id} has no space for its log, and has not freed any: {node.Disk.UsedBytes} bytes are used");
         }
 
-        foreach ((long number, (int position, int life, _)) in _pending.OrderBy(asked => asked.Key))
+        foreach ((long number, (int position, int incarnation, _)) in _pending.OrderBy(asked => asked.Key))
         {
             SimulatedNode node = _nodes[position];
-            if (node.Aftermath == Aftermath.Whole && node.Life == life)
+            if (node.Aftermath == Aftermath.Whole && node.IncarnationNumber == incarnation)
             {
                 throw new ViolationException(
                     $"ANS {node.Id} has never responded to request {number} of client {_requests[number].Client}: {_requests[number].Kind}");

@@ -100,11 +100,11 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         IdentityRecord directory = DirectoryIdentity.Peek(copy);
         NodeIdentity owner = OtherLog is null ? WriteAheadLog.OwnerOf(copy) : OwnerOfOtherLog;
         bool isMixed = !owner.IsNone && !directory.Identity.IsNone && owner != directory.Identity;
-        uint life = directory.InLog;
+        uint incarnationNumber = directory.InLog;
         using var payloads = new ScratchPayloads(copy);
         Func<Entry, Entry> keep = holdsLog ? static entry => entry : payloads.Keep;
-        using ILogStorage log = OtherLog?.Invoke(life, keep)
-            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = keep });
+        using ILogStorage log = OtherLog?.Invoke(incarnationNumber, keep)
+            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = incarnationNumber, KeepEntry = keep });
         using PagedSnapshots snapshots = Pages?.CreateSnapshots() ?? PagedSnapshots.ForReading(copy);
         if (Salvage is { LeavesKeysOut: true } salvage) snapshots.CheckpointLoader = (name, snapshot, restore) => salvage.Load(copy, name, snapshot, restore);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);

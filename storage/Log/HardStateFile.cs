@@ -20,8 +20,8 @@ namespace DEngine.Storage.Wal;
 /// </remarks>
 /// <param name="disk">The directory.</param>
 /// <param name="owner">The directory's identity, which is written with every copy, or none if it is unknown.</param>
-/// <param name="life">The initial value of <see cref="IncarnationToWrite"/>.</param>
-internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, uint life = 0) : IDisposable
+/// <param name="incarnationNumber">The initial value of <see cref="IncarnationToWrite"/>.</param>
+internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, uint incarnationNumber = 0) : IDisposable
 {
     public const string Name = "hard-state";
 
@@ -35,7 +35,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private const int StandingOffset = 28;
     private const int ReachOffset = 32;
     private const int OwnerOffset = 40;
-    private const int LifeOffset = 48;
+    private const int IncarnationOffset = 48;
     private const int ChecksumOffset = 52;
     private const int UsedBytes = ChecksumOffset + sizeof(uint);
 
@@ -84,7 +84,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public uint IncarnationNumber { get; private set; }
 
     /// <summary>The incarnation number that is written with every copy from now on, or 0 if it is unknown.</summary>
-    public uint IncarnationToWrite { get; set; } = life;
+    public uint IncarnationToWrite { get; set; } = incarnationNumber;
 
     /// <summary>
     /// Whether the file exists with both of its slots, readable or not. They are created before the log's first segment, so if they are missing, a part of the
@@ -229,7 +229,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         bytes[StandingOffset] = (byte)Standing;
         BinaryPrimitives.WriteInt64LittleEndian(bytes[ReachOffset..], Reach.Packed);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[OwnerOffset..], owner.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[LifeOffset..], IncarnationToWrite);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[IncarnationOffset..], IncarnationToWrite);
         uint checksum = Crc32C.Compute(bytes[..ChecksumOffset]);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], checksum);
         Span<byte> second = bytes[HalfBytes..];
@@ -345,7 +345,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             (LogCompleteness)bytes[StandingOffset],
             LogAddress.Unpack(BinaryPrimitives.ReadInt64LittleEndian(bytes[ReachOffset..])),
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[OwnerOffset..])),
-            BinaryPrimitives.ReadUInt32LittleEndian(bytes[LifeOffset..]),
+            BinaryPrimitives.ReadUInt32LittleEndian(bytes[IncarnationOffset..]),
             tellsCommitted ? BinaryPrimitives.ReadInt64LittleEndian(bytes[CommittedOffset..]) : 0);
         if (tellsCommitted && BinaryPrimitives.ReadUInt32LittleEndian(bytes[CommittedChecksumOffset..]) != Crc32C.Compute(bytes[..CommittedChecksumOffset]))
             return false;

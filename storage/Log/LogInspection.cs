@@ -110,7 +110,7 @@ public sealed record LogInspection
             TornBytes = replay.TornBytes,
             Damage = corruption,
             Repairable = replay.Repairs.Count + replay.Headers.Count,
-            Recovery = replay.Life.Recovery,
+            Recovery = replay.Incarnation.Recovery,
         };
     }
 

@@ -34,13 +34,13 @@ public sealed partial class WriteAheadLog
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsCorrupted && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
-        LogIncarnation life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
+        LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
         bool isOlder = _hardStates.IncarnationNumber > 0 && _hardStates.IncarnationNumber < _options.LifeKnown;
-        if (isOlder) (life, _hardStates.IncarnationToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.IncarnationNumber);
-        LogCompleteness standing = StandingOf(replay, life);
-        _committed = copy is null ? 0 : CommittedIn(replay, life);
+        if (isOlder) (incarnation, _hardStates.IncarnationToWrite) = (incarnation with { Recovery = RecoveryReason.Superseded }, _hardStates.IncarnationNumber);
+        LogCompleteness standing = StandingOf(replay, incarnation);
+        _committed = copy is null ? 0 : CommittedIn(replay, incarnation);
         try
         {
             Resume(replay, hardState, standing);
@@ -58,14 +58,14 @@ public sealed partial class WriteAheadLog
 
         // A later startup does not trust the vote in a guessed header.
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
-        bool isNews = life != replay.Life || replay.IsCorrupted != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
+        bool isNews = incarnation != replay.Incarnation || replay.IsCorrupted != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
         // The records after the corruption no longer count. The log has to record that, because the corrupted segment may be deleted before them.
         bool isCut = isMissed && !IsFillable(standing);
         if (isNews || isVoteNews || firstSegment > 0)
-            Begin(life, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
+            Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
 
         // The readable entries after a gap may be the last copy, so they stay until a leader's entries have replaced them.
         if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);
@@ -76,7 +76,7 @@ public sealed partial class WriteAheadLog
         int repairs = replay.Repairs.Count + replay.Headers.Count;
         string corruption = LogErrors.Of(replay);
         return new LogRecovery(
-            hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, corruption, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
+            hardState, last, isNew, replay.TornBytes, incarnation.Recovery, repairs, corruption, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed)
         {
             CompleteThroughBeforeTruncation = replay.WholeBeforeCut,
@@ -93,7 +93,7 @@ public sealed partial class WriteAheadLog
         Sync();
 
         // Without this incarnation's record, nothing would show that entries may be acknowledged before they are synced.
-        if (_life.AcknowledgesUnsynced) RecordDurableEnd(mustSync: true);
+        if (_incarnation.AcknowledgesUnsynced) RecordDurableEnd(mustSync: true);
         if (isCopyOutdated) _hardStates.WriteBoth(_syncedThrough);
     }
 
@@ -113,10 +113,10 @@ public sealed partial class WriteAheadLog
     {
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogErrors.Gone(_hardStates.Newest);
         if (_options.LifeKnown > 0 && !_options.IsForReading) throw LogErrors.GoneWithCopy();
-        _life = default(LogIncarnation).Next(_options, isCorrupted: false, hasFailed: false);
-        _hardStates.Open(default, _life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole, default);
+        _incarnation = default(LogIncarnation).Next(_options, isCorrupted: false, hasFailed: false);
+        _hardStates.Open(default, _incarnation.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole, default);
         _files.SyncDirectory();
-        _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _life, IsRecycled: false, _options.Owner));
+        _segment = _files.Create(new SegmentHeader(1, 1, default, 0, 0, _incarnation, IsRecycled: false, _options.Owner));
         _files.RemoveLeftovers(firstNeeded: 1);
         _files.SyncDirectory();
         _syncedThrough = _segment.End;
@@ -150,11 +150,11 @@ public sealed partial class WriteAheadLog
     /// Returns how far the log is known to be committed according to the copy, or 0 if that is unknown (D11). The copy is trusted only for the exact log that
     /// it was written with.
     /// </summary>
-    private long CommittedIn(LogReplay replay, LogIncarnation life)
+    private long CommittedIn(LogReplay replay, LogIncarnation incarnation)
     {
         bool isWhole = !replay.IsCorrupted && !replay.IsTailLost && replay.Corruptions.Count == 0;
         long last = replay.Entries.IsEmpty ? 0 : replay.Entries[^1].Index;
-        if (!isWhole || life.Recovery is not (RecoveryReason.None or RecoveryReason.UnsyncedLost)) return 0;
+        if (!isWhole || incarnation.Recovery is not (RecoveryReason.None or RecoveryReason.UnsyncedLost)) return 0;
         return Math.Min(_hardStates.Committed, Math.Max(last, replay.DroppedBefore - 1));
     }
 
@@ -162,11 +162,11 @@ public sealed partial class WriteAheadLog
     /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
     /// (Y5).
     /// </summary>
-    private LogCompleteness StandingOf(LogReplay replay, LogIncarnation life)
+    private LogCompleteness StandingOf(LogReplay replay, LogIncarnation incarnation)
     {
-        if (life.Recovery == RecoveryReason.None) return life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
+        if (incarnation.Recovery == RecoveryReason.None) return incarnation.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
         if (!LackedNothing(replay, orUnsynced: false) || replay.AfterLastGap.IsEmpty) return LogCompleteness.Incomplete;
-        return life.AcknowledgesUnsynced ? LogCompleteness.MayBeFilledInMemory : LogCompleteness.MayBeFilled;
+        return incarnation.AcknowledgesUnsynced ? LogCompleteness.MayBeFilledInMemory : LogCompleteness.MayBeFilled;
     }
 
     /// <summary>Returns true if, according to both the log and the copy, nothing is missing except what corruption has destroyed.</summary>
@@ -174,7 +174,7 @@ public sealed partial class WriteAheadLog
     /// <param name="orUnsynced">
     /// Whether to also allow for unsynced entries at the end that were lost in a power failure. The new incarnation records that loss separately.
     /// </param>
-    private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Standing, replay.Life.Recovery) switch
+    private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Standing, replay.Incarnation.Recovery) switch
     {
         (LogCompleteness.Whole, RecoveryReason.None) => true,
 
@@ -183,14 +183,14 @@ public sealed partial class WriteAheadLog
         (LogCompleteness.MayBeFilled, RecoveryReason.Damaged) => true,
 
         // A process's writes survive the process, but not a reboot. A boot ID never recurs, so an equal ID means that there was no reboot in between.
-        (LogCompleteness.WholeInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
-        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
-        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.Damaged) => IsInMemory(replay.Life, orUnsynced),
+        (LogCompleteness.WholeInMemory, RecoveryReason.None) => IsInMemory(replay.Incarnation, orUnsynced),
+        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.None) => IsInMemory(replay.Incarnation, orUnsynced),
+        (LogCompleteness.MayBeFilledInMemory, RecoveryReason.Damaged) => IsInMemory(replay.Incarnation, orUnsynced),
         _ => false,
     };
 
-    private bool IsInMemory(LogIncarnation life, bool orUnsynced) =>
-        life.AcknowledgesUnsynced && (orUnsynced || (life.BootId == _options.BootId && !_lossNote.IsThere));
+    private bool IsInMemory(LogIncarnation incarnation, bool orUnsynced) =>
+        incarnation.AcknowledgesUnsynced && (orUnsynced || (incarnation.BootId == _options.BootId && !_lossNote.IsThere));
 
     private static bool IsFillable(LogCompleteness standing) => standing is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;
 
@@ -199,7 +199,7 @@ public sealed partial class WriteAheadLog
         _hardState = replay.HardState;
         _isReachWithheld = true;
         _extent = replay.Extent;
-        _life = replay.Life;
+        _incarnation = replay.Incarnation;
         _chain = replay.Chain;
         _gaps = replay.Gaps;
         for (int i = 0; i < replay.Segments.Count - 1; i++)

@@ -38,7 +38,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private OpenSegment? _segment;
     private LogExtent _extent = LogExtent.New;
     private HardState _hardState;
-    private LogIncarnation _life;
+    private LogIncarnation _incarnation;
     private LogAddress _syncedThrough;
     private uint _chain;
     private long _committed;
@@ -147,7 +147,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             if (batch.HardState is { } hardState) _hardState = hardState;
             if (batch.Fills.Count > 0) _gaps.Fill(segment.Sequence);
             else if (batch.EntryCount > 0) _gaps.GiveUp(segment.Sequence);
-            if (batch.Recovery is { } reason) _life = _life with { Recovery = reason };
+            if (batch.Recovery is { } reason) _incarnation = _incarnation with { Recovery = reason };
             if (batch.Recovery == RecoveryReason.None) _gaps.EndRecovery(segment.Sequence);
             if (batch.EntryCount > 0) segment.HighestIndex = Math.Max(segment.HighestIndex, batch.Entries[^1].Index);
             if (batch.Fills.Count > 0) segment.HighestIndex = Math.Max(segment.HighestIndex, batch.Fills[^1].Index);
@@ -291,7 +291,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         Sync();
 
         // This record also proves that everything before it had been synced, including the last group.
-        Begin(_life with { BootId = 0 }, _hardState);
+        Begin(_incarnation with { BootId = 0 }, _hardState);
         Sync();
         RecordDurableEnd(mustSync: true);
     }
@@ -314,7 +314,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         if (_hasFailed) return;
         _isUsable = false;
         _hasFailed = true;
-        if (_life.AcknowledgesUnsynced && _syncedThrough != _segment?.End) _lossNote.Write();
+        if (_incarnation.AcknowledgesUnsynced && _syncedThrough != _segment?.End) _lossNote.Write();
     }
 
     private OpenSegment Usable()
@@ -328,7 +328,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Appends, without syncing, the node's new <see cref="LogIncarnation"/>, and then its term and vote if the log no longer has them. The order matters: a crash may
     /// leave only the first of the two, and that one records that the node is recovering.
     /// </summary>
-    /// <param name="life">The node's durability mode and recovery reason from now on.</param>
+    /// <param name="incarnation">The node's durability mode and recovery reason from now on.</param>
     /// <param name="hardState">The term and vote, or null if the log already has them.</param>
     /// <param name="coveredBefore">
     /// The entries before this index do not count as missing, although some were lost, because a snapshot has them. It is 0 if there are no such entries.
@@ -337,7 +337,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Earlier segments do not count as missing, although the record that allows their removal is lost. It is 0 if the log has that record or needs none.
     /// </param>
     /// <param name="isCut">Whether to truncate the log at its current end, regardless of what follows a corrupted region.</param>
-    private void Begin(LogIncarnation life, HardState? hardState, long coveredBefore = 0, long firstSegment = 0, bool isCut = false)
+    private void Begin(LogIncarnation incarnation, HardState? hardState, long coveredBefore = 0, long firstSegment = 0, bool isCut = false)
     {
         OpenSegment segment = Usable();
         try
@@ -346,13 +346,13 @@ public sealed partial class WriteAheadLog : ILogStorage
             if (!segment.HasSpaceForControlRecord(bytes)) segment = Rotate(segment);
             _buffer.Begin(segment.End, _chain, _syncedThrough, bytes);
             if (firstSegment > 0) _buffer.Append(RecordKind.Drop, coveredBefore, firstSegment);
-            _buffer.Append(RecordKind.Life, life.BootId, (long)life.Recovery);
+            _buffer.Append(RecordKind.Life, incarnation.BootId, (long)incarnation.Recovery);
             if (hardState is { } known) _buffer.Append(RecordKind.HardState, known.VotedFor.Value, known.Term);
             if (isCut) _buffer.Append(RecordKind.Truncate, _extent.Last + 1, 0);
             Append(segment, isNote: true);
-            _life = life;
+            _incarnation = incarnation;
             _hardState = hardState ?? _hardState;
-            if (life.Recovery == RecoveryReason.None) _gaps.EndRecovery(segment.Sequence);
+            if (incarnation.Recovery == RecoveryReason.None) _gaps.EndRecovery(segment.Sequence);
         }
         catch (IOException error) when (error is not DiskFullException)
         {
@@ -390,10 +390,10 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// </summary>
     private void RecordComplete()
     {
-        if (_life.Recovery != RecoveryReason.None) return;
+        if (_incarnation.Recovery != RecoveryReason.None) return;
         try
         {
-            _hardStates.Write(_life.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole);
+            _hardStates.Write(_incarnation.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole);
         }
         catch (DiskFullException)
         {
@@ -452,7 +452,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         // A segment is complete and durable before its successor becomes visible. Recovery relies on this to distinguish corruption from a torn tail (D8).
         SyncSegment(segment);
         OpenSegment next = _files.Create(
-            new SegmentHeader(segment.Sequence + 1, _extent.Last + 1, _hardState, _chain, segment.End.Offset, _life, IsRecycled: false, _options.Owner));
+            new SegmentHeader(segment.Sequence + 1, _extent.Last + 1, _hardState, _chain, segment.End.Offset, _incarnation, IsRecycled: false, _options.Owner));
         _closed.Add(new SegmentSummary(segment.Header, segment.End.Offset, segment.HighestIndex));
         segment.Dispose();
         _segment = next;
@@ -515,7 +515,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             _buffer.Append(kind, entry);
         }
         // This record comes last, so that a crash before it does not end a recovery. The start of a recovery has its own batch, before any truncation.
-        if (batch.Recovery is { } reason) _buffer.Append(RecordKind.Life, _life.BootId, (long)reason);
+        if (batch.Recovery is { } reason) _buffer.Append(RecordKind.Life, _incarnation.BootId, (long)reason);
         return extent;
     }
 }

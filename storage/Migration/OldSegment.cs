@@ -44,14 +44,14 @@ internal sealed class OldSegment : IDisposable
         HardState = new HardState(Int64(header, 32), new NodeId(UInt32(header, 40)));
         Chain = UInt32(header, 44);
         PreviousEnd = Int64(header, 48);
-        Life = new LogIncarnation(Int64(header, 64), (RecoveryReason)header[60]);
+        Incarnation = new LogIncarnation(Int64(header, 64), (RecoveryReason)header[60]);
     }
 
     public string Name { get; }
 
     public HardState HardState { get; }
 
-    public LogIncarnation Life { get; }
+    public LogIncarnation Incarnation { get; }
 
     /// <summary>Where the records of the segment before end.</summary>
     public long PreviousEnd { get; }

@@ -39,7 +39,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
 
         // A lost record may have been the one that dropped the earlier segments.
         if (sequences[0] > replay.FirstNeeded && !replay.HasLostRecords) throw new InvalidDataException($"{SegmentName.Of(sequences[0] - 1)} is missing");
-        RecoveryReason recovery = replay.Life.Next(options, isCorrupted: false, hasFailed: false).Recovery;
+        RecoveryReason recovery = replay.Incarnation.Next(options, isCorrupted: false, hasFailed: false).Recovery;
         return new OldLogEnd(replay.HardState.IsOlderThan(copy) ? copy : replay.HardState, recovery, replay.DroppedBefore);
     }
 
@@ -84,7 +84,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
 
         public HardState HardState { get; private set; }
 
-        public LogIncarnation Life { get; private set; }
+        public LogIncarnation Incarnation { get; private set; }
 
         public long DroppedBefore { get; private set; }
 
@@ -97,7 +97,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
             if (!isFirst && (segment.PreviousEnd, segment.Chain) != (_previous.End, _previous.Chain))
                 throw new InvalidDataException($"{_previous.Name} cannot be read beyond offset {_previous.End}, or {segment.Name} does not continue it");
             if (HardState.IsOlderThan(segment.HardState)) HardState = segment.HardState;
-            if (isFirst) Life = segment.Life;
+            if (isFirst) Incarnation = segment.Incarnation;
         }
 
         public void End(OldSegment segment) => _previous = (segment.Name, segment.Offset, segment.Chain);
@@ -121,7 +121,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
                     (DroppedBefore, FirstNeeded) = (Math.Max(DroppedBefore, record.Index), record.Term);
                     break;
                 case RecordKind.Life:
-                    Life = new LogIncarnation(record.Index, (RecoveryReason)record.Term);
+                    Incarnation = new LogIncarnation(record.Index, (RecoveryReason)record.Term);
 
                     // A node that has started after the loss appends to what it could read.
                     if (record.Address >= _gapMarkedAt) _isBehindGap = false;

@@ -26,7 +26,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     private readonly List<Retired> _retired = [];
 
     private long _nextNumber = 1;
-    private long _firstOfLife = 1;
+    private long _firstNumberOfIncarnation = 1;
     private volatile bool _isSweepDue;
 
     public IDisk Disk => disk;
@@ -70,7 +70,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         }
 
         _isSweepDue = _unheld.Count > 0;
-        _firstOfLife = _nextNumber = Checkpoints.Values.SelectMany(static pages => pages.Keys).Concat(_unheld).Append(0).Max() + 1;
+        _firstNumberOfIncarnation = _nextNumber = Checkpoints.Values.SelectMany(static pages => pages.Keys).Concat(_unheld).Append(0).Max() + 1;
     }
 
     public long NextNumber() => _nextNumber++;
@@ -117,7 +117,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// </summary>
     public void DeleteScratch()
     {
-        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstOfLife && !IsNamed(page)).Order()) Delete(page);
+        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstNumberOfIncarnation && !IsNamed(page)).Order()) Delete(page);
         foreach (string name in disk.List().Where(PageName.IsScratch)) disk.Delete(name);
     }
 

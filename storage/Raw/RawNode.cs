@@ -98,24 +98,24 @@ public sealed class RawNode : IDisposable
                 + "changed. Nothing has been changed on the disk. Start the node with its previous log storage.");
 
         ulong identity = random.NextUInt64();
-        DirectoryLife life = DirectoryIdentity.Begin(
+        DirectoryLife incarnation = DirectoryIdentity.Begin(
             disk, new DirectoryOwner(options.ClusterId, id), WriteAheadLog.IsIn(disk) || CustomLogGuard.IsIn(disk), () => identity, (uint)random.NextUInt64(), isOnlyVoter);
         _snapshots = new SnapshotFiles(disk);
         _log = options.LogStorage is { } makeLog
-            ? new CustomLogGuard(makeLog(life), disk)
-            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog });
+            ? new CustomLogGuard(makeLog(incarnation), disk)
+            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         try
         {
             NodeRecovery found = NodeRecovery.Read(_log, _snapshots, stateMachine, settings.Sessions, isOnlyVoter);
 
             // The longer election timeout that an earlier incarnation promised to wait may not have expired yet (R3).
-            DirectoryIdentity.OnLogOpened(disk, Math.Max(life.ProtectedMs, (uint)options.ElectionTimeout.TotalMilliseconds));
+            DirectoryIdentity.OnLogOpened(disk, Math.Max(incarnation.ProtectedMs, (uint)options.ElectionTimeout.TotalMilliseconds));
             _logWork = new LogWork(_log, new LogWorkOptions(), now);
             _snapshotWork = new SnapshotWork(_snapshots, SnapshotWork.RetainCount, () => _node!.BeginRestore());
             _ports = new RawPorts(options, _logWork, _snapshotWork);
             Warnings = [.. ContradictionsOf(options, found.Members), .. UnsupportedFeaturesOf(stateMachine)];
             var ports = new NodePorts(_ports, _ports, _ports, _ports, _ports) { DateMsAt = options.DateMsAt };
-            _node = new Node(found.Begin(id, ListedIn(options), settings, stateMachine, life.Stamp), ports, random, now);
+            _node = new Node(found.Begin(id, ListedIn(options), settings, stateMachine, incarnation.Stamp), ports, random, now);
             _adminRequests = new RawAdminRequests(_node, options.RequestTimeout);
             foreach (string warning in Warnings) options.OnEvent?.Invoke(warning);
         }

@@ -72,25 +72,25 @@ public static partial class LogStorageConformance
 
     private static void RejectsAnotherDirectory(StorageUnderTest log)
     {
-        if (!log.TryOpenIn(Life(1, starts: 1))) return;
+        if (!log.TryOpenIn(NewIncarnation(1, starts: 1))) return;
         for (uint starts = 2; starts < 5; starts++)
         {
-            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(Life(2, starts)), "Open must reject a log that belongs to another data directory.");
-            log.TryOpenIn(Life(1, starts));
+            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(NewIncarnation(2, starts)), "Open must reject a log that belongs to another data directory.");
+            log.TryOpenIn(NewIncarnation(1, starts));
             log.Append(term: 1, count: 3);
             log.Sync();
         }
     }
 
-    private static void KnowsTheNewestLife(StorageUnderTest log)
+    private static void KnowsTheNewestIncarnation(StorageUnderTest log)
     {
-        if (!log.TryOpenIn(Life(1, starts: 1))) return;
+        if (!log.TryOpenIn(NewIncarnation(1, starts: 1))) return;
         log.Append(term: 1, count: 3);
         log.Sync();
         foreach ((uint starts, uint known, RecoveryReason expected) in (ReadOnlySpan<(uint, uint, RecoveryReason)>)
             [(2, 1, RecoveryReason.None), (4, 3, RecoveryReason.Superseded), (5, 4, RecoveryReason.Superseded)])
         {
-            log.TryOpenIn(Life(1, starts, known));
+            log.TryOpenIn(NewIncarnation(1, starts, known));
             RecoveryReason found = log.Recovery.Recovery;
             Expect.That(found == expected, $"LogRecovery.Recovery is {found} instead of {expected} in incarnation {starts}, where the log must have recorded "
                 + $"incarnation {known} (DirectoryLife.InLog).");
@@ -109,6 +109,6 @@ public static partial class LogStorageConformance
             + "is lower. See docs/guides/own-log.md.");
     }
 
-    private static DirectoryLife Life(ulong directory, uint starts, uint known = 0) =>
+    private static DirectoryLife NewIncarnation(ulong directory, uint starts, uint known = 0) =>
         new(new NodeIdentity(directory), new Incarnation(starts, Nonce: starts), InLog: known);
 }

@@ -58,7 +58,7 @@ public static partial class LogStorageConformance
         Case("A log that was cut because a snapshot took its place says so", SaysWhatASnapshotReplaced),
         Case("When the snapshot is lost the log may begin anew before it", BeginsAnewBeforeALostSnapshot),
         Case("A log of another data directory is refused", RejectsAnotherDirectory),
-        Case("A log that does not know of the newest life is an older one", KnowsTheNewestLife),
+        Case("A log that does not know of the newest life is an older one", KnowsTheNewestIncarnation),
         Case("An entry that does not follow the last one is refused as a broken invariant", RejectsGaps),
         Case("A batch may be reused as soon as Write has returned", DoesNotKeepTheBatch),
         Case("Writing goes on after every reopening", GoesOnAfterReopening),

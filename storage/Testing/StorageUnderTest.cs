@@ -46,10 +46,10 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
     /// Opens the storage as the log of a data directory, and compares it with the model. Returns false if the fixture cannot pass a directory's identity to the
     /// storage.
     /// </summary>
-    public bool TryOpenIn(DirectoryLife life)
+    public bool TryOpenIn(DirectoryLife incarnation)
     {
         Close();
-        _storage = fixture.CreateIn(life);
+        _storage = fixture.CreateIn(incarnation);
         if (_storage is null) return false;
         Found.Clear();
         Recovery = _storage.Open(Found.Add);

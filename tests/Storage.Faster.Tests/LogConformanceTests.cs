@@ -39,8 +39,8 @@ public sealed class LogConformanceTests
         LogStorageConformance.Cases.Single(candidate => candidate.Name == name).Run(fixture);
     }
 
-    private static FasterLogOptions In(DirectoryLife life, FasterLogOptions options) =>
-        options with { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog };
+    private static FasterLogOptions In(DirectoryLife incarnation, FasterLogOptions options) =>
+        options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(FasterLogOptions options, ulong seed) : LogStorageFixture
     {

@@ -26,12 +26,12 @@ public sealed class LogCrashTests(ITestOutputHelper output)
     {
         var script = new LogScript(seed, entries);
         var options = new CrashOptions { Shuffles = shuffles };
-        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script), options);
+        CrashReport report = CrashAtEveryOperation.Run(() => new LogIncarnationScenario(script), options);
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}");
         Assert.True(report.CrashPoints > 100);
     }
 
-    private sealed class LogLife(LogScript script) : CrashScenario
+    private sealed class LogIncarnationScenario(LogScript script) : CrashScenario
     {
         private readonly LogModel _model = new(LogState.Empty);
 

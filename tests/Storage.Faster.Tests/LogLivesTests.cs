@@ -14,9 +14,9 @@ namespace DEngine.Storage.Faster.Tests;
 /// Runs many incarnations of one log on one simulated disk. Each ends at a random operation, possibly during startup, with a crash or a device
 /// error, with or without a power loss. Each incarnation therefore builds on the data that earlier ones left unsynced.
 /// </summary>
-public sealed class LogLivesTests
+public sealed class LogIncarnationsTests
 {
-    private const int Lives = 25;
+    private const int IncarnationCount = 25;
 
     private static readonly DiskFaultKind[] Ends = [DiskFaultKind.CrashBefore, DiskFaultKind.CrashDuring, DiskFaultKind.CrashAfter, DiskFaultKind.IoError];
     private static readonly PowerLossPolicy[] Losses = [PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
@@ -30,7 +30,7 @@ public sealed class LogLivesTests
         var random = new DeterministicRandom(seed);
         var disk = new SimulatedDisk();
         var model = new LogModel(LogState.Empty);
-        for (int life = 0; life < Lives; life++)
+        for (int incarnation = 0; incarnation < IncarnationCount; incarnation++)
         {
             var end = new DiskFault(Ends[random.Next(Ends.Length)], (int)random.Next(4096));
             disk.Faults = new FaultAt(disk.OperationCount + random.Next(random.Chance(0.3) ? 30 : 150), end);

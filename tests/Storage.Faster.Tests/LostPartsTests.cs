@@ -140,9 +140,9 @@ public sealed class LostPartsTests
         foreach (string file in Directory.GetFiles(Path.Combine(Path.GetDirectoryName(Here())!, "..", "corpus", "data", "0.1", "faster-without-owner")))
             File.Copy(file, Path.Combine(copy.Path, Path.GetFileName(file)));
         using var disk = new RealDisk(copy.Path);
-        for (uint life = 4; life < 6; life++)
+        for (uint incarnation = 4; incarnation < 6; incarnation++)
         {
-            using var log = new FasterLogStorage(disk, Of(One) with { Life = life, LifeKnown = life - 1 });
+            using var log = new FasterLogStorage(disk, Of(One) with { Life = incarnation, LifeKnown = incarnation - 1 });
             var entries = new List<long>();
             LogRecovery found = log.Open(entry => entries.Add(entry.Index));
             Assert.Equal(Enumerable.Range(26, 14).Select(index => (long)index), entries);
@@ -164,13 +164,13 @@ public sealed class LostPartsTests
     private static NodeIdentity Start(IDisk disk, ulong generated, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));
-        DirectoryLife life = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => generated, nonce: (uint)generated);
-        using FasterLogStorage log = FasterLogHarness.Open(disk, Of(life.Directory) with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
+        DirectoryLife incarnation = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => generated, nonce: (uint)generated);
+        using FasterLogStorage log = FasterLogHarness.Open(disk, Of(incarnation.Directory) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         DirectoryIdentity.OnLogOpened(disk);
-        if (vote is null) return life.Directory;
+        if (vote is null) return incarnation.Directory;
         log.Write(new PersistBatch { Ticket = 1, HardState = vote });
         log.Sync();
-        return life.Directory;
+        return incarnation.Directory;
     }
 
     private sealed class FirstStarts : CrashScenario

@@ -47,8 +47,8 @@ public sealed class ConformanceTests
         if (fixture.CanCrash || !promise.NeedsCrash) promise.Run(fixture);
     }
 
-    private static WriteAheadLogOptions In(DirectoryLife life, WriteAheadLogOptions options) =>
-        options with { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog };
+    private static WriteAheadLogOptions In(DirectoryLife incarnation, WriteAheadLogOptions options) =>
+        options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(WriteAheadLogOptions options, ulong seed) : LogStorageFixture
     {

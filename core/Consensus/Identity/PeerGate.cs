@@ -16,7 +16,7 @@ internal enum SenderCheckResult : byte
     OtherHistory = 1,
 
     /// <summary>A later incarnation of the sender's data directory is known. The frame was delayed, or comes from a stale copy of the directory.</summary>
-    EarlierLife = 2,
+    EarlierIncarnation = 2,
 
     /// <summary>
     /// The frame counts only if it comes from a member, as a response to a leader or a candidate does, and the cluster knows the sender by another data
@@ -28,7 +28,7 @@ internal enum SenderCheckResult : byte
     /// The frame comes from a new incarnation of the sender's data directory, but the previous one may still be running. The sender may be a copy that was
     /// started elsewhere.
     /// </summary>
-    LifeBeforeGoesOn = 4,
+    PreviousIncarnationRunning = 4,
 }
 
 /// <summary>
@@ -65,15 +65,15 @@ internal sealed class PeerGate(TimeSpan silence)
         if (!own.History.IsRelatedTo(sender.History)) return SenderCheckResult.OtherHistory;
         PeerInfo heard = HeardOf(from);
         bool isHeard = heard.Stamp.Directory == sender.Directory;
-        if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderCheckResult.EarlierLife;
+        if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderCheckResult.EarlierIncarnation;
         NodeIdentity known = member.Identity;
         Incarnation logged = known == sender.Directory ? member.Incarnation : Incarnation.None;
-        if (!sender.Continues(logged)) return SenderCheckResult.EarlierLife;
+        if (!sender.Continues(logged)) return SenderCheckResult.EarlierIncarnation;
         bool isNews = sender.Incarnation != logged && !(isHeard && sender.Incarnation == heard.Stamp.Incarnation);
         if (isNews && sender.Incarnation != responding)
         {
             bool mayGoOn = isHeard && (now - heard.At < silence || hasLeader);
-            if (mayGoOn || !responding.IsNone) return SenderCheckResult.LifeBeforeGoesOn;
+            if (mayGoOn || !responding.IsNone) return SenderCheckResult.PreviousIncarnationRunning;
         }
 
         heard.At = now;

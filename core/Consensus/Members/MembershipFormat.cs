@@ -137,12 +137,12 @@ public static class MembershipFormat
         int addressBytes = BinaryPrimitives.ReadUInt16LittleEndian(rest[AddressAt..]);
         if (rest.Length < MemberBytes + addressBytes) return false;
         ReadOnlySpan<byte> address = rest.Slice(MemberBytes, addressBytes);
-        var life = new Incarnation(
+        var incarnation = new Incarnation(
             BinaryPrimitives.ReadUInt32LittleEndian(rest[IncarnationAt..]), BinaryPrimitives.ReadUInt32LittleEndian(rest[(IncarnationAt + sizeof(uint))..]),
             FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(rest[(IncarnationAt + (2 * sizeof(uint)))..])));
         member = new Member(
             new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(rest)), (MembershipRole)rest[sizeof(uint)],
-            new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(rest[IdentityAt..])), life, (MemberAttributes)rest[AttributesAt],
+            new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(rest[IdentityAt..])), incarnation, (MemberAttributes)rest[AttributesAt],
             address.IsEmpty ? null : Encoding.UTF8.GetString(address));
         rest = rest[(MemberBytes + address.Length)..];
         return Enum.IsDefined(member.Role) && (member.Attributes & ~KnownAttributes) == 0 && address.Length <= BodyReader.AddressBytesMax

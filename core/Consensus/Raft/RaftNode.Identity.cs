@@ -138,11 +138,11 @@ public sealed partial class RaftNode
 
     private void OnFrameRejected(NodeId from, in DirectoryStamp sender, MessageKind kind, SenderCheckResult decision, TimeSpan now)
     {
-        if (decision == SenderCheckResult.EarlierLife && kind != MessageKind.IdentityNotice)
+        if (decision == SenderCheckResult.EarlierIncarnation && kind != MessageKind.IdentityNotice)
         {
             Incarnation heard = Gate.IncarnationOf(from, sender.Directory);
-            Incarnation life = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
-            Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, life, _state.Committed));
+            Incarnation incarnation = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
+            Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, incarnation, _state.Committed));
 
             // The peer now runs on a copy of its data directory, which may lack entries that it acknowledged.
             if (Gate.IsNewFork(from, sender)) _leadership?.Standing.OnForked(from);
@@ -150,7 +150,7 @@ public sealed partial class RaftNode
             // Delayed frames from an earlier incarnation soon stop arriving, so only lasting rejections indicate a stale copy.
             if (Gate.RecordRejection(from, sender, now, Options.ElectionTimeoutMax)) ReportPeer(MembershipStage.PeerOlderImage, from);
         }
-        else if (decision == SenderCheckResult.LifeBeforeGoesOn)
+        else if (decision == SenderCheckResult.PreviousIncarnationRunning)
         {
             // Entries that the previous incarnation acknowledged may be gone. If that incarnation is still running, it will acknowledge them again.
             if (_leadership is not null && Gate.TryRecordNextIncarnation(from, sender)) _leadership.Standing.OnForked(from);

@@ -46,7 +46,7 @@ public sealed class RequestTries
 {
     private const int DoublingsMax = 4;
 
-    private static readonly TimeSpan SignOfLifeMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LivenessTimeoutMax = TimeSpan.FromSeconds(1);
 
     private readonly int _endpoints;
     private readonly bool _changes;
@@ -82,7 +82,7 @@ public sealed class RequestTries
     public TimeSpan PatienceWith(TimeSpan now)
     {
         TimeSpan share = (_deadline - now) / 2;
-        TimeSpan most = SignOfLifeMax * (1 << Math.Min((_turn - First) / _endpoints, DoublingsMax));
+        TimeSpan most = LivenessTimeoutMax * (1 << Math.Min((_turn - First) / _endpoints, DoublingsMax));
         return share < most ? share : most;
     }
 

@@ -223,10 +223,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         }
     }
 
-    private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.Life == node.Life ? seen : _seen[node.Position] = new Seen(node.Life);
+    private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _seen[node.Position] = new Seen(node.IncarnationNumber);
 
     /// <summary>What the checker has observed about one incarnation of a node.</summary>
-    private sealed record Seen(int Life)
+    private sealed record Seen(int IncarnationNumber)
     {
         /// <summary>
         /// The time at which the last pass began. The node uses this time throughout the pass, even if its process is paused during the pass.

@@ -58,7 +58,7 @@ internal sealed class SimulatedArchive
     public IArchivePort Connect(SimulatedNode node, ResourceLeakChecker holdings) => new Port(this, node, holdings);
 
     /// <summary>Returns true if a job of the node's current incarnation has not yet returned.</summary>
-    public bool HasJobOf(SimulatedNode node) => _tasks.Values.Any(task => (task.Position, task.Life) == (node.Position, node.Life));
+    public bool HasJobOf(SimulatedNode node) => _tasks.Values.Any(task => (task.Position, task.IncarnationNumber) == (node.Position, node.IncarnationNumber));
 
     /// <summary>Handles a job's arrival at the archive.</summary>
     public void OnArrival(long number)
@@ -70,7 +70,7 @@ internal sealed class SimulatedArchive
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
         if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
         _world.OnMoment(_world.Nodes[task.Position], Moment.ArchiveJob);
-        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveResponds, task.Position, task.Life, Number: number));
+        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveResponds, task.Position, task.IncarnationNumber, Number: number));
     }
 
     /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>

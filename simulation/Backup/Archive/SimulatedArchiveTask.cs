@@ -21,7 +21,7 @@ internal sealed class SimulatedArchiveTask
 
     public SimulatedArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
-        (Job, Position, Life, _pages, _holdings, _uncaptured) = (job, node.Position, node.Life, node.Pages, holdings, job as ArchiveJob.Full);
+        (Job, Position, IncarnationNumber, _pages, _holdings, _uncaptured) = (job, node.Position, node.IncarnationNumber, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;
 
         // The archive is now responsible for disposing of the capture, which pins the node's pages for as long as possible.
@@ -33,7 +33,7 @@ internal sealed class SimulatedArchiveTask
 
     public int Position { get; }
 
-    public int Life { get; }
+    public int IncarnationNumber { get; }
 
     /// <summary>The files that the archive had when this job began, if the job is a listing.</summary>
     public HashSet<ArchiveFile> FilesAtStart { get; init; } = [];

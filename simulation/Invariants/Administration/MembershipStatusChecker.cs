@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// </summary>
 internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options)
 {
-    private readonly HashSet<(NodeId Peer, Incarnation Life)> _lives = [];
+    private readonly HashSet<(NodeId Peer, Incarnation Life)> _incarnations = [];
     private readonly PendingObligations<NodeId> _owed = new();
     private Before _before;
     private LogPosition _excludedAt;
@@ -42,7 +42,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
         bool isSame = isRelated && said.Directory == sender.Directory;
         bool isOlder = (isSame && !sender.Continues(said.Incarnation))
             || (isRelated && member.Identity == sender.Directory && !sender.Continues(member.Incarnation));
-        bool isNew = _lives.Add((from, sender.Incarnation)) && isSame && !said.Continues(sender.Incarnation);
+        bool isNew = _incarnations.Add((from, sender.Incarnation)) && isSame && !said.Continues(sender.Incarnation);
         PeerProgress? peer = raft.IsLeader ? raft.ProgressOf(from) : null;
         _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Standing);
     }

@@ -20,7 +20,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
     private readonly Dictionary<NodeId, TimeSpan> _firstAddedAt = [];
 
     /// <summary>Whether a process that received an admin request is still running and has not finished it.</summary>
-    public bool IsAnyPending => _open.Exists(given => given.Node.Life == given.Life);
+    public bool IsAnyPending => _open.Exists(given => given.Node.IncarnationNumber == given.IncarnationNumber);
 
     public void OnGiven(SimulatedNode node, MemberOrder adminRequest, PendingOrder pending) =>
         _open.Add(new Given(node, adminRequest, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
@@ -121,7 +121,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
         /// <summary>The nodes that have been the leader since the request was submitted.</summary>
         public HashSet<NodeId> Leaders { get; } = [];
 
-        public int Life { get; } = Node.Life;
+        public int IncarnationNumber { get; } = Node.IncarnationNumber;
 
         public bool HasActed { get; set; }
     }

@@ -20,7 +20,7 @@ internal sealed class PeerView(PeerProgress progress, TimeSpan since)
     public TimeSpan? SentAt { get; set; }
 
     /// <summary>The incarnation that the peer's valid frames come from, or none if no valid frame has arrived.</summary>
-    public Incarnation Life { get; set; }
+    public Incarnation Incarnation { get; set; }
 
     /// <summary>Whether the leader may distrust the peer's acknowledgments, because the peer has restarted, is recovering, or sent an invalid frame.</summary>
     public bool IsDoubtful { get; set; }

@@ -43,9 +43,9 @@ internal sealed class PeerViews(RaftNode raft)
         if (Find(heard.From) is not { } peer) return;
         peer.HeardAt = now;
         bool isKnown = heard.IsValid && raft.Membership.IdentityOf(heard.From) == heard.Sender.Directory;
-        bool isSameLife = peer.Life.IsNone || peer.Life == heard.Sender.Incarnation;
-        peer.IsDoubtful |= !isKnown || !isSameLife || heard.Kind == MessageKind.RecoveryNotice;
-        if (heard.IsValid) peer.Life = heard.Sender.Incarnation;
+        bool isSameIncarnation = peer.Incarnation.IsNone || peer.Incarnation == heard.Sender.Incarnation;
+        peer.IsDoubtful |= !isKnown || !isSameIncarnation || heard.Kind == MessageKind.RecoveryNotice;
+        if (heard.IsValid) peer.Incarnation = heard.Sender.Incarnation;
         if (!heard.IsOfFollower || heard.Term != raft.Term) return;
         if (heard.Kind == MessageKind.AppendAccepted) OnAccepted(peer, heard.As<AppendAccepted>());
 

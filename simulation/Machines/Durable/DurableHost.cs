@@ -29,7 +29,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public void OnStarting()
     {
         _machines.Clear();
-        DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, node.Life);
+        DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, node.IncarnationNumber);
         if (random.Chance(FaultChance()) && Disk.Directories.Length > 0)
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
@@ -51,7 +51,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
             MayFail = () => node.Node is { Machines.Set.IsIsolating: true },
         };
         _machines.Add(durable);
-        DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.Life);
+        DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.IncarnationNumber);
         if (random.Chance(FaultChance())) durable.ArmFailure(ref random);
         return (durable, Disk.Open(books.Name, new DeterministicRandom(random.NextUInt64())));
     }
@@ -61,7 +61,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
 
     public void Crash(Unsynced unsynced)
     {
-        DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, -node.Life);
+        DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, -node.IncarnationNumber);
         if (unsynced == Unsynced.Stays) Disk.Files.ProcessCrash();
         else Disk.Files.PowerLoss(ref random, random.Chance(0.5) ? PowerLossPolicy.LoseEverything : PowerLossPolicy.Shuffle);
     }

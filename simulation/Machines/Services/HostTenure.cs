@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// </summary>
 internal sealed class HostTenure(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
-    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Tenures, node.Position, node.Life);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Tenures, node.Position, node.IncarnationNumber);
     private long _term;
     private TimeSpan _expiresAt;
 

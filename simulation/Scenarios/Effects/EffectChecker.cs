@@ -113,8 +113,8 @@ internal sealed class EffectChecker
                 Await(line, () => NodeOf(write).Faults.Struck.Contains(write), "no write occurred, or no later write recorded that it was synced");
                 break;
             case CrashInPassStep crash:
-                int life = NodeOf(crash).Life;
-                Await(line, () => NodeOf(crash).LivesEndedInPass.Contains(life), "the process never reached that effect");
+                int incarnation = NodeOf(crash).IncarnationNumber;
+                Await(line, () => NodeOf(crash).IncarnationsEndedInPass.Contains(incarnation), "the process never reached that effect");
                 break;
             case ThreadReadStep read:
                 Await(line, () => NodeOf(read).ReachedReads.Contains(read), "no pass reached that point");

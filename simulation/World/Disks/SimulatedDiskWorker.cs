@@ -133,9 +133,9 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     }
 
     /// <summary>Handles a crash of the process. A step that was in progress may have been performed to any extent.</summary>
-    public void Crash(int life)
+    public void Crash(int incarnation)
     {
-        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, node.Position, life);
+        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, node.Position, incarnation);
         if (_isAtStep && HangsUntil <= world.Queue.Now && random.Chance(0.7)) DoPartOfStep(ref random);
         _submitted.Clear();
         _isAtStep = false;
@@ -195,14 +195,14 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         DeterministicRandom random = _streams.Of(Concern.DiskLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
         if (random.Chance(plan.Disk.Stall)) latency *= StallFactor;
-        world.Queue.After(latency, new SimulationEvent(EventKind.DiskDone, node.Position, node.Life));
+        world.Queue.After(latency, new SimulationEvent(EventKind.DiskDone, node.Position, node.IncarnationNumber));
     }
 
     private (TimeSpan DoneAt, bool IsEarly) DrawSyncTime()
     {
         DeterministicRandom random = _streams.Of(Concern.BackgroundSync, node.Position, ++_syncs);
         TimeSpan doneAt = world.Queue.Now + (random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax) * (1 + random.Next(SyncFactorMax)));
-        world.Queue.At(doneAt, new SimulationEvent(EventKind.FlushDue, node.Position, node.Life));
+        world.Queue.At(doneAt, new SimulationEvent(EventKind.FlushDue, node.Position, node.IncarnationNumber));
         return (doneAt, random.Chance(0.5));
     }
 
@@ -210,12 +210,12 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     {
         if (_work!.NextAt is not { } next || next >= _wakeAt) return;
         _wakeAt = next;
-        world.Queue.At(next, new SimulationEvent(EventKind.FlushDue, node.Position, node.Life));
+        world.Queue.At(next, new SimulationEvent(EventKind.FlushDue, node.Position, node.IncarnationNumber));
     }
 
     private void ScheduleScrub()
     {
-        if (_work!.NextScrubAt is { } next) world.Queue.At(next, new SimulationEvent(EventKind.LogScrub, node.Position, node.Life));
+        if (_work!.NextScrubAt is { } next) world.Queue.At(next, new SimulationEvent(EventKind.LogScrub, node.Position, node.IncarnationNumber));
     }
 
     private void DoPartOfStep(ref DeterministicRandom random)

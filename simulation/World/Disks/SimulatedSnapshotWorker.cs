@@ -124,12 +124,12 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         // Delay the result, but not so much that a leader concludes that its disk hangs and repeatedly transfers leadership.
         TimeSpan longest = TimeSpan.FromTicks(Math.Min((plan.Network.DelayMax * 4).Ticks, (plan.Node.Raft.ElectionTimeoutMin / 4).Ticks));
         TimeSpan delay = random.Chance(0.5) ? TimeSpan.Zero : random.Between(TimeSpan.Zero, longest);
-        world.Queue.After(TimeOfReadsLeft + delay, new SimulationEvent(EventKind.SnapshotResult, node.Position, node.Life));
+        world.Queue.After(TimeOfReadsLeft + delay, new SimulationEvent(EventKind.SnapshotResult, node.Position, node.IncarnationNumber));
     }
 
     private void ScheduleScrub()
     {
-        if (_work!.NextScrubAt is { } next) world.Queue.At(next, new SimulationEvent(EventKind.SnapshotScrub, node.Position, node.Life));
+        if (_work!.NextScrubAt is { } next) world.Queue.At(next, new SimulationEvent(EventKind.SnapshotScrub, node.Position, node.IncarnationNumber));
     }
 
     private void BeginStep()
@@ -138,6 +138,6 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         _isAtStep = true;
         DeterministicRandom random = _streams.Of(Concern.SnapshotLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
-        world.Queue.After(TimeOfReadsLeft + latency, new SimulationEvent(EventKind.SnapshotStep, node.Position, node.Life));
+        world.Queue.After(TimeOfReadsLeft + latency, new SimulationEvent(EventKind.SnapshotStep, node.Position, node.IncarnationNumber));
     }
 }

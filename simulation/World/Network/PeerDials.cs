@@ -33,14 +33,14 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     {
         ref Connection connection = ref _connections[node.Position, peer];
         SimulatedNode other = world.Nodes[peer];
-        if (connection.Life == other.Life + 1 || !IsAskedAgain(node, other)) return connection.PeerIncarnation;
-        connection = IsOpen(node, other) ? new Connection(other.Life + 1, other.Node!.Raft.Incarnation) : default;
+        if (connection.IncarnationNumber == other.IncarnationNumber + 1 || !IsAskedAgain(node, other)) return connection.PeerIncarnation;
+        connection = IsOpen(node, other) ? new Connection(other.IncarnationNumber + 1, other.Node!.Raft.Incarnation) : default;
         return connection.PeerIncarnation;
     }
 
     private bool IsAskedAgain(SimulatedNode node, SimulatedNode peer)
     {
-        TimeSpan wait = _streams.Of(Concern.PeerDial, node.Position, (peer.Life * plan.NodeCount) + peer.Position)
+        TimeSpan wait = _streams.Of(Concern.PeerDial, node.Position, (peer.IncarnationNumber * plan.NodeCount) + peer.Position)
             .Between(plan.Network.DelayMin * 2, WaitMax);
         TimeSpan now = world.Queue.Now;
         return now - _startedAt[node.Position] >= wait && now - _startedAt[peer.Position] >= wait;
@@ -50,7 +50,7 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
         peer.IsResponsiveAt(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position)
         && world.Addresses.Reaches(node.Position, peer.Position);
 
-    /// <param name="Life">The one-based number of the peer process that responded, or 0 if there is no connection.</param>
+    /// <param name="IncarnationNumber">The one-based number of the peer process that responded, or 0 if there is no connection.</param>
     /// <param name="PeerIncarnation">The incarnation of its data directory that the peer reported.</param>
-    private readonly record struct Connection(int Life, Incarnation PeerIncarnation);
+    private readonly record struct Connection(int IncarnationNumber, Incarnation PeerIncarnation);
 }

@@ -13,5 +13,5 @@ internal sealed record SimulatedFrame(byte[] Bytes, SenderDirectory Sender, bool
 
 /// <summary>Describes a sender's data directory. One instance is shared by all frames for as long as the directory stays the same.</summary>
 /// <param name="Stamp">The stamp with which the node describes the directory.</param>
-/// <param name="Life">The directory's current incarnation.</param>
-internal sealed record SenderDirectory(DirectoryStamp Stamp, DirectoryIncarnation? Life);
+/// <param name="Incarnation">The directory's current incarnation.</param>
+internal sealed record SenderDirectory(DirectoryStamp Stamp, DirectoryIncarnation? Incarnation);

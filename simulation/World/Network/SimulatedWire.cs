@@ -37,7 +37,7 @@ internal sealed class SimulatedWire(long number, IWireUser user, int client, lon
     public WireState State { get; set; }
 
     /// <summary>The incarnation of the node that accepted the connection, or -1 until it is accepted.</summary>
-    public int Life { get; set; } = -1;
+    public int IncarnationNumber { get; set; } = -1;
 
     /// <summary>When the last message to the node arrives.</summary>
     public TimeSpan LastToNode { get; set; }

@@ -42,7 +42,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     {
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Dialled) return;
-        wire.Life = node.Life;
+        wire.IncarnationNumber = node.IncarnationNumber;
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireOpens));
     }
 
@@ -83,7 +83,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     /// <summary>Sends a client's request over an open connection.</summary>
     public void Send(SimulatedWire wire, long number)
     {
-        if (wire.State == WireState.Silent && wire.Life == NodeOf(wire).Life) return;
+        if (wire.State == WireState.Silent && wire.IncarnationNumber == NodeOf(wire).IncarnationNumber) return;
         if (wire.State is not (WireState.Open or WireState.Silent)) return;
         if (world.Network.Carry(EndOf(wire), wire.Endpoint) is not { } delay)
         {
@@ -93,7 +93,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
 
         TimeSpan arrival = Later(Now + delay, wire.LastToNode);
         wire.LastToNode = arrival;
-        world.Queue.At(arrival, new SimulationEvent(EventKind.RequestArrives, wire.Endpoint, wire.Life, Number: number));
+        world.Queue.At(arrival, new SimulationEvent(EventKind.RequestArrives, wire.Endpoint, wire.IncarnationNumber, Number: number));
     }
 
     /// <summary>Returns whether a message that arrived over a connection is accepted. It is not if the connection has been reset or has gone silent.</summary>
@@ -129,7 +129,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     {
         foreach (SimulatedWire wire in _wires)
         {
-            if (wire.Endpoint != node.Position || wire.Life != node.Life || wire.State is WireState.HungUp or WireState.Closed) continue;
+            if (wire.Endpoint != node.Position || wire.IncarnationNumber != node.IncarnationNumber || wire.State is WireState.HungUp or WireState.Closed) continue;
             if (hasPower && wire.State != WireState.Silent) TellOfEnd(wire);
             wire.State = WireState.Silent;
         }

@@ -22,7 +22,7 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     private static readonly TimeSpan CheapCallMax = TimeSpan.FromMicroseconds(2);
 
     private readonly RandomStreams _streams = new(plan.Seed);
-    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.CallTimes, node.Position, node.Life);
+    private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.CallTimes, node.Position, node.IncarnationNumber);
     private (long Number, Slowdown Kind) _period = (-1, Slowdown.None);
     private TimeSpan _elapsed;
     private TimeSpan _slowTime;

@@ -166,7 +166,7 @@ internal sealed partial class SimulatedNode
         StartupChecker startupChecker = CreateStartupChecker();
         try
         {
-            bool isRepaired = BeginLife(copy).IsRepaired;
+            bool isRepaired = BeginIncarnation(copy).IsRepaired;
             var pages = new SimulatedPages(Id, copy, PageOptions with { PageBytes = 4 << 20 }, hit: []);
             NodeRecovery found = NodeRecovery.Read(
                 new WriteAheadLog(copy, LogOptions()), new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store),

@@ -157,23 +157,23 @@ internal sealed partial class SimulatedNode
         _logBytesAtStop = null;
     }
 
-    private DirectoryLife BeginLife(SimulatedDisk disk)
+    private DirectoryLife BeginIncarnation(SimulatedDisk disk)
     {
-        uint nonce = _world.NonceOf(Position, _hasRun ? Life : 0);
+        uint nonce = _world.NonceOf(Position, _hasRun ? IncarnationNumber : 0);
         return DirectoryIdentity.Begin(disk, new DirectoryOwner(Cluster, Id), WriteAheadLog.IsIn(disk), () => _truth.Identity.Value, nonce);
     }
 
     /// <summary>Begins a new incarnation of the data directory. A directory that is not the node's own must be rejected and left unchanged (Z8).</summary>
     /// <exception cref="WrongDirectoryException">The directory belongs to another node, and was correctly rejected.</exception>
-    private DirectoryLife BeginOwnLife()
+    private DirectoryLife BeginOwnIncarnation()
     {
         // A power loss may have undone the first files that the owner created in the directory. The directory then belongs to no node.
         if (IsOwnerless(_truth.Owner, Disk)) BecomeEmpty();
-        if (_truth.Owner == Position) return BeginLife(Disk);
+        if (_truth.Owner == Position) return BeginIncarnation(Disk);
         using SimulatedDisk before = Disk.Copy();
         try
         {
-            BeginLife(Disk);
+            BeginIncarnation(Disk);
         }
         catch (WrongDirectoryException)
         {

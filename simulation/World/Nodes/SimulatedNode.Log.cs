@@ -14,11 +14,11 @@ internal sealed partial class SimulatedNode
     /// <summary>The options for a log on a copy of the directory, which must not touch the machine's note of a failed sync.</summary>
     public WriteAheadLogOptions LogOptionsForCopy() => LogOptions() with { MachineNote = null };
 
-    private WatchedLog Watch(WriteAheadLog log, NodeRecovery recovery, DirectoryLife life)
+    private WatchedLog Watch(WriteAheadLog log, NodeRecovery recovery, DirectoryLife incarnation)
     {
         bool isRecovering = recovery.Storage.Recovery != RecoveryReason.None;
         VoteCopyChecker? copy = VoteCopy.Read(Disk) is { } said && !Faults.HasRejected
-            ? new VoteCopyChecker(Id, said with { Owner = life.Directory.Value, Life = life.Incarnation.Starts }, isRecovering, _plan.Disk.Flush is not null)
+            ? new VoteCopyChecker(Id, said with { Owner = incarnation.Directory.Value, IncarnationNumber = incarnation.Incarnation.Starts }, isRecovering, _plan.Disk.Flush is not null)
             : null;
         Faults.Files = new LogFileChecker(Id, Disk, _plan.Disk, copy);
         var groups = new GroupCommitChecker(Id, _plan.Disk, _worker.CountWaiting);

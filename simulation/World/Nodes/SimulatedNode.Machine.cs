@@ -125,11 +125,11 @@ internal sealed partial class SimulatedNode
     private IStateMachine MachineOver(OnceOnlyStore store, DurableHost? durability = null)
     {
         if (Home.Machine is not { } books) return store;
-        DeterministicRandom random = _streams.Of(Concern.Releases, Position, Life);
+        DeterministicRandom random = _streams.Of(Concern.Releases, Position, IncarnationNumber);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = books.Create(RunsOldCode);
-        _beganHeld = own is AlarmService && Life > 1 && !books.IsRestored
-            && _streams.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
+        _beganHeld = own is AlarmService && IncarnationNumber > 1 && !books.IsRestored
+            && _streams.Of(Concern.Outside, -1 - Position, IncarnationNumber).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
         {
             (own as Meter)?.Arm(ref random, allDiffer: _streams.Of(Concern.Releases, -2).Chance(0.6));
@@ -215,8 +215,8 @@ internal sealed partial class SimulatedNode
         if (OwnReplica is not { Outage: null, Record.IsUsed: true, Code: { Service: { } service } code }) return;
         if (_host.Service != service)
         {
-            DeterministicRandom random = _streams.Of(Concern.Deployment, 2 + Position, Life);
-            var caller = new SimulatedCaller(_world, _plan, this, service, _tenure, _streams.Of(Concern.Outside, 1 + Position, Life));
+            DeterministicRandom random = _streams.Of(Concern.Deployment, 2 + Position, IncarnationNumber);
+            var caller = new SimulatedCaller(_world, _plan, this, service, _tenure, _streams.Of(Concern.Outside, 1 + Position, IncarnationNumber));
             _host = (service, caller, caller.Run);
             if (code.Machine is AlarmService) _host.Run += new SimulatedHost(_world, this, service, _tenure, random).Run;
             if (code.Machine is RelayService) _host.Run += new RelayHost(_world, _plan, this, _tenure, random).Run;

@@ -57,7 +57,7 @@ internal sealed partial class SimulatedNode
         copy.ProcessCrash();
         LogAddress reach = ReachOf(copy);
         LogAddress durable = DurableReach();
-        DeterministicRandom random = _streams.Of(Concern.PartLoss, Position, Life);
+        DeterministicRandom random = _streams.Of(Concern.PartLoss, Position, IncarnationNumber);
         switch (part)
         {
             case DirectoryPart.NewestSegment when durable != default && Segments() is [.. var others, var newest] && newest == SegmentName.Of(durable.Sequence)

@@ -179,7 +179,7 @@ internal sealed partial class SimulatedNode : IPassPort
     {
         _checks[++_checkCount] = job;
         TimeSpan time = _checkCount % LateCheckSpacing == 0 ? 2 * (job.DueAt - Now) : PassTime * (_checkCount % 4);
-        _world.Queue.After(time < TimeSpan.Zero ? TimeSpan.Zero : time, new SimulationEvent(EventKind.Checked, Position, Life, Number: _checkCount));
+        _world.Queue.After(time < TimeSpan.Zero ? TimeSpan.Zero : time, new SimulationEvent(EventKind.Checked, Position, IncarnationNumber, Number: _checkCount));
     }
 
     private void BeginPasses()

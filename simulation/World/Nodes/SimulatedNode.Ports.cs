@@ -71,8 +71,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public int SnapshotsReceived { get; private set; }
 
-    /// <summary>The value of <see cref="Life"/> when the node last saved a snapshot of its own.</summary>
-    public int LifeOfLastSave { get; private set; }
+    /// <summary>The value of <see cref="IncarnationNumber"/> when the node last saved a snapshot of its own.</summary>
+    public int IncarnationOfLastSave { get; private set; }
 
     /// <summary>The number of reads that the node was cleared to serve, among those that no client waits for.</summary>
     public int OwnReadsServed { get; private set; }
@@ -97,7 +97,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
         if (Running.Raft.CommitIndex > committed) ReplicationProgressChecker.OnCommitted(Running.Raft);
-        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Life is { } life && life.IsFromOtherCluster != HasForeignDirectory)
+        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Incarnation is { } incarnation && incarnation.IsFromOtherCluster != HasForeignDirectory)
             throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
@@ -255,7 +255,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
-        LifeOfLastSave = Life;
+        IncarnationOfLastSave = IncarnationNumber;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
@@ -582,7 +582,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         _world.Passes.OnEffect(Position);
         if (--_effectsUntilCrash != 0) return;
-        LivesEndedInPass.Add(Life);
+        IncarnationsEndedInPass.Add(IncarnationNumber);
         throw new SimulatedCrashException($"{Id} ends between two effects of a pass");
     }
 }

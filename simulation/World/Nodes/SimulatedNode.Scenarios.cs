@@ -22,7 +22,7 @@ internal sealed partial class SimulatedNode
     public bool IsSlow => _world.Queue.Now < _slowUntil;
 
     /// <summary>The incarnations of the process that crashed between two effects of a pass.</summary>
-    public HashSet<int> LivesEndedInPass { get; } = [];
+    public HashSet<int> IncarnationsEndedInPass { get; } = [];
 
     /// <summary>The thread reads whose point in a pass was reached.</summary>
     public HashSet<ThreadReadStep> ReachedReads { get; } = new(ReferenceEqualityComparer.Instance);

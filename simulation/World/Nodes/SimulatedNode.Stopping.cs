@@ -30,7 +30,7 @@ internal sealed partial class SimulatedNode : IStopView
     /// <summary>Whether the process has shut down gracefully, and nothing has been written to the log since. A failed startup may have written to it.</summary>
     private bool IsAsStopped => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
 
-    bool IStopView.IsIdle => !_world.HasPendingRequest(Position, Life);
+    bool IStopView.IsIdle => !_world.HasPendingRequest(Position, IncarnationNumber);
 
     bool IStopView.IsConnected(NodeId peer) => _world.Nodes[(int)peer.Value - 1].Node is not null;
 
@@ -56,7 +56,7 @@ internal sealed partial class SimulatedNode : IStopView
     /// </summary>
     public bool TakesIn(in SimulationEvent happened)
     {
-        if (Node is null || (happened.Life >= 0 && happened.Life != Life)) return false;
+        if (Node is null || (happened.IncarnationNumber >= 0 && happened.IncarnationNumber != IncarnationNumber)) return false;
         return !HasLeftLoop || happened.Kind is EventKind.DiskDone or EventKind.SnapshotStep;
     }
 
@@ -107,5 +107,5 @@ internal sealed partial class SimulatedNode : IStopView
     }
 
     private void ScheduleStopPoll() =>
-        _world.Queue.After(_plan.Node.Raft.ElectionTimeoutMin / 50, new SimulationEvent(EventKind.StopPoll, Position, Life));
+        _world.Queue.After(_plan.Node.Raft.ElectionTimeoutMin / 50, new SimulationEvent(EventKind.StopPoll, Position, IncarnationNumber));
 }

@@ -18,7 +18,7 @@ internal sealed partial class SimulatedNode
         foreach (SimulatedNode peer in _world.Nodes)
         {
             if (peer == this || peer.Node is null || !_world.Network.IsOpen(Position, peer.Position)) continue;
-            _world.Queue.After(_plan.Network.DelayMax, new SimulationEvent(EventKind.PeerResets, peer.Position, peer.Life, From: Position));
+            _world.Queue.After(_plan.Network.DelayMax, new SimulationEvent(EventKind.PeerResets, peer.Position, peer.IncarnationNumber, From: Position));
         }
     }
 }

@@ -136,7 +136,7 @@ internal sealed partial class SimulatedNode
     public Node? Node { get; private set; }
 
     /// <summary>The incarnation number of the process. Events for an earlier incarnation do not reach the current one.</summary>
-    public int Life { get; private set; }
+    public int IncarnationNumber { get; private set; }
 
     /// <summary>The time until which the process is paused. It keeps its in-memory state meanwhile.</summary>
     public TimeSpan PausedUntil { get; set; }
@@ -196,7 +196,7 @@ internal sealed partial class SimulatedNode
     /// <exception cref="SimulatedCrashException">The process crashed during startup.</exception>
     public void Start(Membership membership)
     {
-        Life++;
+        IncarnationNumber++;
         (Program, NeedsNewerProgram) = (Installed, false);
         PausedUntil = TimeSpan.Zero;
         BeginApplication();
@@ -210,7 +210,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
@@ -222,11 +222,11 @@ internal sealed partial class SimulatedNode
         (Faults.Files, Faults.Cuts, Faults.Spares, _retainedLog) = (null, null, null, null);
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
-        DirectoryLife life = BeginOwnLife();
+        DirectoryLife incarnation = BeginOwnIncarnation();
         StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Corruption = startupChecker?.Corruption ?? default };
-        _truth = _truth with { Identity = life.Directory };
-        var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
+        _truth = _truth with { Identity = incarnation.Directory };
+        var log = new WriteAheadLog(Disk, LogOptions() with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
         var files = new PagedSnapshots(snapshots, Pages?.Files ?? new PageFiles(Disk, new DiskPageReads(Disk), PageOptions), Pages?.Store)
         {
@@ -246,14 +246,14 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { Corruption = default };
         _world.Contents.Add(Quantity.Starts);
         Home.Checker.OnRecovered(Position, Id, recovery);
-        _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
+        _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, incarnation.Incarnation, Durable.Losses) };
         _hasLostPower = _mayLackUnsynced = _mayBeTorn = _mayHaveDropped = false;
-        WatchedLog watched = Watch(log, recovery, life);
+        WatchedLog watched = Watch(log, recovery, incarnation);
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeWriteRejection() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(life.Incarnation.Starts), machine, life.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
+        _world.Levels.OnStarted(Id, incarnation.Incarnation, Program.Level);
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(incarnation.Incarnation.Starts), machine, incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {
@@ -263,7 +263,7 @@ internal sealed partial class SimulatedNode
             CallWatcher = _applicationClock,
             Archive = Program.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Holdings) : null,
         };
-        Node = new Node(start, ports, _streams.Of(Concern.Node, Position, Life), Now);
+        Node = new Node(start, ports, _streams.Of(Concern.Node, Position, IncarnationNumber), Now);
 
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
@@ -294,7 +294,7 @@ internal sealed partial class SimulatedNode
         DiskFaultStep? failure = Faults.TakeFailure();
         Faults.Misdirected = null;
         _mayBeTorn |= unsynced == Unsynced.Shuffled || Durable.IsWriting;
-        if (Node is not null) _worker.Crash(Life);
+        if (Node is not null) _worker.Crash(IncarnationNumber);
         _snapshots.Crash();
         Durability?.Crash(unsynced);
 
@@ -306,7 +306,7 @@ internal sealed partial class SimulatedNode
         Node = null;
         _stop = null;
         HasLeftLoop = false;
-        Life++;
+        IncarnationNumber++;
         if (unsynced == Unsynced.Stays)
         {
             Disk.ProcessCrash();
@@ -324,7 +324,7 @@ internal sealed partial class SimulatedNode
         _world.Contents.Add(Quantity.PowerLosses);
         _machineNote.Remove();
         _hasLostPower = _plan.Disk.Flush is not null;
-        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, Position, -Life);
+        DeterministicRandom random = _streams.Of(Concern.DiskAtCrash, Position, -IncarnationNumber);
         Disk.PowerLoss(ref random, unsynced switch
         {
             Unsynced.Lost => PowerLossPolicy.LoseEverything,
@@ -389,7 +389,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Writes a log and a hard state to the disk of a node that has never run.</summary>
     public void Preset(IReadOnlyList<long> terms, HardState hardState)
     {
-        BeginLife(Disk);
+        BeginIncarnation(Disk);
         using var log = new WriteAheadLog(Disk, LogOptions() with { AcknowledgesUnsynced = false });
         log.Open(_ => { });
         var batch = new PersistBatch { Ticket = 1, HardState = hardState };
@@ -459,7 +459,7 @@ internal sealed partial class SimulatedNode
         _pumpScheduled = true;
         if (IsSlow) SlowPasses++;
         TimeSpan time = IsSlow ? PassTime * _slowness : PassTime;
-        _world.Queue.After(time, new SimulationEvent(EventKind.Pump, Position, Life));
+        _world.Queue.After(time, new SimulationEvent(EventKind.Pump, Position, IncarnationNumber));
     }
 
     private void ScheduleWake()
@@ -474,7 +474,7 @@ internal sealed partial class SimulatedNode
         TimeSpan at = Clock.ToTrue(deadline);
         if (at >= _wakeAt) return;
         _wakeAt = at;
-        _world.Queue.At(at, new SimulationEvent(EventKind.Wake, Position, Life));
+        _world.Queue.At(at, new SimulationEvent(EventKind.Wake, Position, IncarnationNumber));
     }
 
     private InvalidOperationException IsDown() => new($"{Id} is down");

@@ -19,8 +19,8 @@ internal sealed record FasterCommit
 
     private const ulong Magic = 0x3154_494D_4D4F_4345; // "ECOMMIT1", little-endian
     private const int FixedBytes = 88;
-    private const int LifeOffset = Bytes - sizeof(uint);
-    private const int OwnerOffset = LifeOffset - sizeof(ulong);
+    private const int IncarnationOffset = Bytes - sizeof(uint);
+    private const int OwnerOffset = IncarnationOffset - sizeof(ulong);
     private const int DroppedOffset = OwnerOffset - sizeof(long);
 
     /// <summary>The commit's sequence number, which starts at 1 and increases by one.</summary>
@@ -94,7 +94,7 @@ internal sealed record FasterCommit
         Metadata.CopyTo(target[FixedBytes..]);
         BinaryPrimitives.WriteInt64LittleEndian(target[DroppedOffset..], DroppedBefore);
         BinaryPrimitives.WriteUInt64LittleEndian(target[OwnerOffset..], Owner.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(target[LifeOffset..], IncarnationNumber);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[IncarnationOffset..], IncarnationNumber);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], Crc32C.Compute(target[12..Bytes]));
     }
 
@@ -116,7 +116,7 @@ internal sealed record FasterCommit
             Recovery = (RecoveryReason)BinaryPrimitives.ReadInt32LittleEndian(source[84..]),
             DroppedBefore = BinaryPrimitives.ReadInt64LittleEndian(source[DroppedOffset..]),
             Owner = new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(source[OwnerOffset..])),
-            IncarnationNumber = BinaryPrimitives.ReadUInt32LittleEndian(source[LifeOffset..]),
+            IncarnationNumber = BinaryPrimitives.ReadUInt32LittleEndian(source[IncarnationOffset..]),
             Metadata = source.Slice(FixedBytes, metadataBytes).ToArray(),
         };
     }

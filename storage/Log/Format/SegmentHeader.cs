@@ -17,7 +17,7 @@ namespace DEngine.Storage.Wal.Format;
 /// <param name="HardState">Term and vote.</param>
 /// <param name="PreviousChecksum">Checksum of the last record of the segment before; the first record here is chained to it.</param>
 /// <param name="PreviousEnd">Where the records of the segment before end, in bytes; 0 for the first segment.</param>
-/// <param name="Life">The node's durability mode and recovery reason when the segment was created.</param>
+/// <param name="Incarnation">The node's durability mode and recovery reason when the segment was created.</param>
 /// <param name="Owner">The identity of the directory that the log belongs to, or none if it is unknown.</param>
 /// <param name="GuessedAt">
 /// If the header was corrupted and has been rebuilt, the address at which the log ended at that time (<see cref="LogAddress.Packed"/>), and otherwise 0. A
@@ -25,7 +25,7 @@ namespace DEngine.Storage.Wal.Format;
 /// </param>
 /// <param name="IsRecycled">Whether the file still holds records from its previous use after the records of this segment.</param>
 internal readonly record struct SegmentHeader(
-    long Sequence, long NextIndex, HardState HardState, uint PreviousChecksum, long PreviousEnd, LogIncarnation Life, bool IsRecycled,
+    long Sequence, long NextIndex, HardState HardState, uint PreviousChecksum, long PreviousEnd, LogIncarnation Incarnation, bool IsRecycled,
     NodeIdentity Owner = default, long GuessedAt = 0)
 {
     /// <summary>One sector, so that a power loss while a recycled file gets its header leaves the old one or the new one.</summary>
@@ -51,8 +51,8 @@ internal readonly record struct SegmentHeader(
         BinaryPrimitives.WriteUInt32LittleEndian(target[44..], PreviousChecksum);
         BinaryPrimitives.WriteInt64LittleEndian(target[48..], PreviousEnd);
         BinaryPrimitives.WriteUInt32LittleEndian(target[56..], (IsRecycled ? RecycledFlag : 0) | (IsGuess ? GuessFlag : 0));
-        target[60] = (byte)Life.Recovery;
-        BinaryPrimitives.WriteInt64LittleEndian(target[64..], Life.BootId);
+        target[60] = (byte)Incarnation.Recovery;
+        BinaryPrimitives.WriteInt64LittleEndian(target[64..], Incarnation.BootId);
         BinaryPrimitives.WriteUInt64LittleEndian(target[72..], Owner.Value);
         BinaryPrimitives.WriteInt64LittleEndian(target[80..], GuessedAt);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], ChecksumOf(target));

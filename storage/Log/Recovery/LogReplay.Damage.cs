@@ -98,7 +98,7 @@ internal sealed partial class LogReplay
     /// </summary>
     private SegmentHeader Join(string name, long sequence, SegmentHeader? header, bool isFirst)
     {
-        var follows = new SegmentHeader(sequence, _extent.Last + 1, HardState, Chain, isFirst ? 0 : End.Offset, Life, IsRecycled: true, options.Owner);
+        var follows = new SegmentHeader(sequence, _extent.Last + 1, HardState, Chain, isFirst ? 0 : End.Offset, Incarnation, IsRecycled: true, options.Owner);
         if (header is not { } begins)
         {
             uint? chain = ChainOfFirst(name, sequence);
@@ -125,7 +125,7 @@ internal sealed partial class LogReplay
 
         // After a region with lost records, the header is the first source for the state of the log, so only its checksum is compared with the replay.
         bool isRight = begins.PreviousChecksum == Chain
-            && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Life == Life));
+            && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Incarnation == Incarnation));
         if (!isRight) throw LogErrors.Chain(name, follows.NextIndex);
         if (begins.IsGuess)
         {
@@ -140,7 +140,7 @@ internal sealed partial class LogReplay
         if (!_isStartKnown) (_extent, _isStartKnown) = (new LogExtent(begins.NextIndex, begins.NextIndex - 1), true);
         HardState = begins.HardState;
         IsHardStateCertain = true;
-        if (begins.Life != Life) OnLife(begins.Life, LogAddress.At(sequence, 0));
+        if (begins.Incarnation != Incarnation) OnIncarnation(begins.Incarnation, LogAddress.At(sequence, 0));
         return begins;
     }
 
@@ -327,11 +327,11 @@ internal sealed partial class LogReplay
     /// Handles a record that the node has begun a new incarnation, or again holds everything that was lost when the record was written. Unreadable data that
     /// was not marked as lost by then has been corrupted since (Y2).
     /// </summary>
-    private void OnLife(LogIncarnation life, LogAddress at)
+    private void OnIncarnation(LogIncarnation incarnation, LogAddress at)
     {
-        if (life.Recovery == RecoveryReason.None) _entries.EndFill();
-        if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
-        if (IsCorrupted && life.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
+        if (incarnation.Recovery == RecoveryReason.None) _entries.EndFill();
+        if (incarnation.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
+        if (IsCorrupted && incarnation.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
         {
             // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the
             // gap.
@@ -344,17 +344,17 @@ internal sealed partial class LogReplay
             _entries.BeginIncarnation(_extent.First);
             TakeSound();
             _isAfterCorruption = false;
-            if (life.Recovery == RecoveryReason.None)
+            if (incarnation.Recovery == RecoveryReason.None)
             {
                 _corruptions.Clear();
                 IsCorrupted = false;
             }
         }
 
-        if (!IsCorrupted && life.Recovery == RecoveryReason.None) _entries.ForgetPieces();
-        if (!IsCorrupted && life.Recovery == RecoveryReason.None) Gaps.EndRecovery(at.Sequence);
+        if (!IsCorrupted && incarnation.Recovery == RecoveryReason.None) _entries.ForgetPieces();
+        if (!IsCorrupted && incarnation.Recovery == RecoveryReason.None) Gaps.EndRecovery(at.Sequence);
         else if (!IsCorrupted) Gaps.Close();
-        Life = life;
+        Incarnation = incarnation;
     }
 }
 

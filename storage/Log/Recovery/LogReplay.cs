@@ -48,7 +48,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     public HardState HardState { get; private set; }
 
     /// <summary>The durability mode and recovery reason of the node that wrote the log.</summary>
-    public LogIncarnation Life { get; private set; }
+    public LogIncarnation Incarnation { get; private set; }
 
     /// <summary>The checksum of the last accepted record.</summary>
     public uint Chain { get; private set; }
@@ -93,7 +93,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         if (header is { } begins)
         {
             HardState = begins.HardState;
-            Life = begins.Life;
+            Incarnation = begins.Incarnation;
             Chain = begins.PreviousChecksum;
             if (!begins.IsGuess) _extent = new LogExtent(begins.NextIndex, begins.NextIndex - 1);
         }
@@ -115,7 +115,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
         // The unreadable data may have been the record that the missing segments are not needed, either now or in an earlier opening that ended before it
         // rewrote that record. Corruption that the node has recovered from is no explanation, because the opening that found it wrote the record first.
-        bool isNoteLost = IsCorrupted || Life.Recovery == RecoveryReason.Damaged;
+        bool isNoteLost = IsCorrupted || Incarnation.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsCorrupted) return;
         Cover();
@@ -170,7 +170,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         Chain = record.Checksum;
         SyncedThrough = LogAddress.Unpack(record.SyncedThrough);
         if (record.Stamp.Level.IsNewer) throw new IOException(record.Stamp.Level.Refusal("The log"));
-        _cut.OnRecord(record, IsCorrupted ? RecoveryReason.Damaged : Life.Recovery, _extent);
+        _cut.OnRecord(record, IsCorrupted ? RecoveryReason.Damaged : Incarnation.Recovery, _extent);
         switch (record.Kind)
         {
             case RecordKind.Entry:
@@ -225,7 +225,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 Fill(EntryOf(record, payload));
                 break;
             case RecordKind.Life:
-                OnLife(new LogIncarnation(record.Index, (RecoveryReason)record.Term), address);
+                OnIncarnation(new LogIncarnation(record.Index, (RecoveryReason)record.Term), address);
                 break;
             default:
                 Invariant.Broken($"unknown record kind {record.Kind} passed header validation");

@@ -3,7 +3,7 @@ using DEngine.Storage.Disk;
 namespace DEngine.Testing.Disk;
 
 /// <summary>A file handle that belongs to one simulated process, and becomes invalid when that process ends.</summary>
-internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, long life) : IDiskFile
+internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, long incarnation) : IDiskFile
 {
     private bool _closed;
 
@@ -42,13 +42,13 @@ internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, lo
 
     public void Dispose()
     {
-        if (!_closed && disk.Life == life) disk.Close(inode);
+        if (!_closed && disk.Life == incarnation) disk.Close(inode);
         _closed = true;
     }
 
     private void Check()
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        if (disk.Life != life) throw new SimulatedCrashException($"{inode.Name} was opened by a simulated process that has since crashed.");
+        if (disk.Life != incarnation) throw new SimulatedCrashException($"{inode.Name} was opened by a simulated process that has since crashed.");
     }
 }

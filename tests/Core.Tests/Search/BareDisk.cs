@@ -14,7 +14,7 @@ internal sealed record Image(SnapshotId Id, ulong Digest, TimeSpan Time, Members
 /// <summary>What is durable in one data directory.</summary>
 internal sealed class BareDisk(NodeIdentity identity)
 {
-    private Incarnation _life;
+    private Incarnation _incarnation;
     private PastLives _past;
     private (LogPosition Position, Membership? Members) _parsed;
 
@@ -56,11 +56,11 @@ internal sealed class BareDisk(NodeIdentity identity)
         return _parsed.Members;
     }
 
-    public DirectoryStamp BeginLife()
+    public DirectoryStamp BeginIncarnation()
     {
-        _past = _past.After(_life);
-        _life = new Incarnation(_life.Starts + 1, _life.Starts + 1);
-        return new DirectoryStamp(identity, _life, HistoryId.None, _past);
+        _past = _past.After(_incarnation);
+        _incarnation = new Incarnation(_incarnation.Starts + 1, _incarnation.Starts + 1);
+        return new DirectoryStamp(identity, _incarnation, HistoryId.None, _past);
     }
 
     /// <param name="batch">The oldest pending write.</param>

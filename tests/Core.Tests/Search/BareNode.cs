@@ -43,7 +43,7 @@ internal sealed class BareNode : INetwork
         if (isDiscarded) disk.Entries.Clear();
         if (disk.HardState.Term < _applied.Term) disk.HardState = new HardState(_applied.Term, NodeId.None);
         SearchPlan plan = cluster.Plan;
-        DirectoryStamp directory = disk.BeginLife() with { ProtectsMs = (uint)plan.Options.ElectionTimeoutMin.TotalMilliseconds };
+        DirectoryStamp directory = disk.BeginIncarnation() with { ProtectsMs = (uint)plan.Options.ElectionTimeoutMin.TotalMilliseconds };
         RaftOptions options = plan.Options with { IsRelease5 = plan.HasRelease5 && cluster.Starts % 3 == 0 };
         Raft = new RaftNode(
             id, snapshot?.Members ?? plan.Founders, options, disk.HardState, log, DeterministicRandom.For(plan.Seed, 1 + (ulong)++cluster.Starts), now,

@@ -14,11 +14,11 @@ public sealed class UnforeseenTests
     {
         await using var cluster = new EngineCluster(1);
         var services = new EngineServices { LoggerFactory = new ThrowingLoggers(), OnFatal = cluster.Fatal.Enqueue };
-        for (int life = 1; life <= 2; life++)
+        for (int incarnation = 1; incarnation <= 2; incarnation++)
         {
             EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
             await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-            await engine.Client.PutAsync("life", $"{life}");
+            await engine.Client.PutAsync("life", $"{incarnation}");
             await engine.StopAsync().WaitAsync(EngineCluster.Patience);
             Assert.True(engine.Completion.IsCompletedSuccessfully);
         }

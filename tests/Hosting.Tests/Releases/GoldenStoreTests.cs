@@ -27,9 +27,9 @@ public sealed class GoldenStoreTests
         // The release was killed within this key's time to live.
         await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
         long last = await AssertWholeAsync(golden, cluster);
-        IEnumerable<KeyEventType> life = await engine.Client.WatchAsync(KeyRange.Prefix("expiring"), new() { FromRevision = last })
+        IEnumerable<KeyEventType> events = await engine.Client.WatchAsync(KeyRange.Prefix("expiring"), new() { FromRevision = last })
             .SelectMany(batch => batch.Events).Select(change => change.Type).Take(2).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience);
-        Assert.Equal([KeyEventType.Put, KeyEventType.Delete], life);
+        Assert.Equal([KeyEventType.Put, KeyEventType.Delete], events);
 
         Assert.Equal($"{FeatureLevel.Newest}", await engine.UpgradeAsync());
         long upgraded = await engine.Client.PutAsync("new", "value");

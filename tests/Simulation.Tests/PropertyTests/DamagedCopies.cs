@@ -55,7 +55,7 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
     private void CheckOlderLog(SimulatedNode node, SimulatedDisk copy)
     {
         DirectoryIdentity.OnLogOpened(copy);
-        BeginLife(node, copy);
+        BeginIncarnation(node, copy);
         DirectoryIdentity.OnLogOpened(copy);
         if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesAfterEnd: 0, Copies: [_, _] places })
             TargetedCorruption.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
@@ -78,17 +78,17 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
 
     private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _);
 
-    private static DirectoryLife BeginLife(SimulatedNode node, SimulatedDisk copy) =>
+    private static DirectoryLife BeginIncarnation(SimulatedNode node, SimulatedDisk copy) =>
         DirectoryIdentity.Begin(copy, new DirectoryOwner(Cluster, node.Id), WriteAheadLog.IsIn(copy), () => node.Identity.Value, nonce: 1);
 
     /// <summary>Reads the copy as a node's process does. The identity gets no free space, since it must need none.</summary>
     private NodeRecovery Start(SimulatedNode node, SimulatedDisk copy, WriteAheadLogOptions? options = null)
     {
         copy.CapacityBytes = 0;
-        DirectoryLife life = BeginLife(node, copy);
+        DirectoryLife incarnation = BeginIncarnation(node, copy);
         copy.CapacityBytes = long.MaxValue;
-        if (life.Directory != node.Identity || life.InLog == 0) throw new ViolationException($"IDN {node.Id} would start as {life}, on {node.Identity}");
-        var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
+        if (incarnation.Directory != node.Identity || incarnation.InLog == 0) throw new ViolationException($"IDN {node.Id} would start as {incarnation}, on {node.Identity}");
+        var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         var pages = new SimulatedPages(node.Id, copy, new PageOptions { Fill = plan.TreeFill }, hit: []);
         var snapshots = new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, new OnceOnlyStore(node.Id, plan.TreeFill, pages), plan.Node.Sessions);

@@ -80,10 +80,10 @@ internal sealed class GoldenDirectory
     public string Start(IDisk disk)
     {
         Migrate(disk);
-        DirectoryLife life = DirectoryIdentity.Begin(disk, Owner, FasterLogStorage.IsIn(disk) || WriteAheadLog.IsIn(disk), draw: () => 7, nonce: 1);
+        DirectoryLife incarnation = DirectoryIdentity.Begin(disk, Owner, FasterLogStorage.IsIn(disk) || WriteAheadLog.IsIn(disk), draw: () => 7, nonce: 1);
         using Core.Persistence.ILogStorage log = _isFaster
-            ? new FasterLogStorage(disk, SmallFaster with { Owner = life.Directory })
-            : new WriteAheadLog(disk, SmallWal with { Owner = life.Directory });
+            ? new FasterLogStorage(disk, SmallFaster with { Owner = incarnation.Directory })
+            : new WriteAheadLog(disk, SmallWal with { Owner = incarnation.Directory });
         using var snapshots = new SnapshotFiles(disk);
         var store = new KeyValueStore();
         NodeRecovery found = NodeRecovery.Read(log, snapshots, store, new SessionOptions());
@@ -96,7 +96,7 @@ internal sealed class GoldenDirectory
         Assert.Equal(Keys, string.Concat(records.Where(record => !record.Key.Span.SequenceEqual("unacknowledged"u8))
             .Select(record => $"{Encoding.UTF8.GetString(record.Key.Span)}\t{Convert.ToBase64String(record.Value.Span)}\t{record.ModifyRevision}\n")));
         Assert.DoesNotContain(disk.List(), name => name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal));
-        if (found.Members is { } members) Assert.Equal(members.IdentityOf(Owner.Node), life.Directory);
+        if (found.Members is { } members) Assert.Equal(members.IdentityOf(Owner.Node), incarnation.Directory);
         return $"{found.HardState}; {found.Log.Last}; {found.Members}; {found.Storage.Recovery}; {found.Snapshot}";
     }
 }

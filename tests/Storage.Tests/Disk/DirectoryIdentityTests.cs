@@ -102,10 +102,10 @@ public sealed class DirectoryIdentityTests
     [Fact]
     public void After_a_crash_at_any_operation_the_reported_identity_is_kept_and_no_incarnation_is_reused()
     {
-        CrashReport birth = CrashAtEveryOperation.Run(() => new Lives(starts: 1));
+        CrashReport birth = CrashAtEveryOperation.Run(() => new RestartScenario(starts: 1));
         Assert.True(birth.Recoveries > 20, $"{birth}");
-        CrashReport lives = CrashAtEveryOperation.Run(() => new Lives(starts: 3));
-        Assert.True(lives.Recoveries > 60, $"{lives}");
+        CrashReport incarnations = CrashAtEveryOperation.Run(() => new RestartScenario(starts: 3));
+        Assert.True(incarnations.Recoveries > 60, $"{incarnations}");
     }
 
     [Theory]
@@ -151,7 +151,7 @@ public sealed class DirectoryIdentityTests
         DirectoryIdentity.Begin(disk, Owner, hasLog, () => generated, nonce);
 
     /// <summary>An incarnation counts as reported once its startup has returned. A later incarnation must continue from it.</summary>
-    private sealed class Lives(int starts) : CrashScenario
+    private sealed class RestartScenario(int starts) : CrashScenario
     {
         private DirectoryLife _told;
 

@@ -25,12 +25,12 @@ public sealed class CrashTests(ITestOutputHelper output)
     {
         var script = new LogScript(seed, entries);
         var counters = new Counters();
-        CrashReport report = CrashAtEveryOperation.Run(() => new LogLife(script, counters), new CrashOptions { Shuffles = shuffles });
+        CrashReport report = CrashAtEveryOperation.Run(() => new LogIncarnationScenario(script, counters), new CrashOptions { Shuffles = shuffles });
         output.WriteLine($"seed {seed}: {script.Steps.Count} steps, {report}, {counters}");
         Assert.True(report.CrashPoints > 100 && counters.Torn > 0 && counters.Lost > 0 && counters.Repeated > 0);
     }
 
-    private sealed class LogLife(LogScript script, Counters counters) : CrashScenario
+    private sealed class LogIncarnationScenario(LogScript script, Counters counters) : CrashScenario
     {
         private readonly LogModel _model = new(LogState.Empty);
         private DeterministicRandom _random = new(78);

@@ -104,12 +104,12 @@ public sealed class LogOwnerTests
     private static DirectoryLife Start(IDisk disk, ulong generated, HardState? vote = null)
     {
         var node = new DirectoryOwner("orders", new NodeId(2));
-        DirectoryLife life = DirectoryIdentity.Begin(disk, node, WriteAheadLog.IsIn(disk), () => generated, nonce: (uint)generated);
-        using WriteAheadLog log = LogHarness.Open(disk, Of(life.Directory));
-        if (vote is null) return life;
+        DirectoryLife incarnation = DirectoryIdentity.Begin(disk, node, WriteAheadLog.IsIn(disk), () => generated, nonce: (uint)generated);
+        using WriteAheadLog log = LogHarness.Open(disk, Of(incarnation.Directory));
+        if (vote is null) return incarnation;
         log.Write(new PersistBatch { Ticket = 1, HardState = vote });
         log.Sync();
-        return life;
+        return incarnation;
     }
 
     private sealed class FirstStarts : CrashScenario

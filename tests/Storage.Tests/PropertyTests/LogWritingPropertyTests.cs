@@ -8,7 +8,7 @@ namespace DEngine.Storage.Tests.PropertyTests;
 public sealed class LogWritingPropertyTests
 {
     [Fact]
-    public void A_log_recovers_its_acknowledged_entries_after_any_faults() => Seeds.Check(300, LogLifeProperty.Run);
+    public void A_log_recovers_its_acknowledged_entries_after_any_faults() => Seeds.Check(300, LogLifecycleProperty.Run);
 
     [Fact]
     public void The_hard_state_file_is_read_as_documented_and_is_repaired() => Seeds.Check(200, VoteCopyProperty.Run);

@@ -13,7 +13,7 @@ public sealed class ReplayPropertyTests
     public void A_forged_record_with_a_correct_checksum_is_never_accepted() => Seeds.Check(200, ForgedLogProperty.Run);
 
     [Fact]
-    public void A_log_that_is_corrupted_between_startups_returns_only_its_own_entries() => Seeds.Check(200, LogLivesProperty.Run);
+    public void A_log_that_is_corrupted_between_startups_returns_only_its_own_entries() => Seeds.Check(200, LogIncarnationsProperty.Run);
 
     [Fact]
     public void The_pieces_of_a_corrupted_log_agree_with_a_plain_table() => Seeds.Check(100, SparseLogProperty.Run);

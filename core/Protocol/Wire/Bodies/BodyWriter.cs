@@ -72,7 +72,7 @@ public ref struct BodyWriter
     internal ref BodyWriter Identity(NodeIdentity identity) => ref UInt64(identity.Value);
 
     [UnscopedRef]
-    internal ref BodyWriter Incarnation(Incarnation life) => ref UInt32(life.Starts).UInt32(life.Nonce).UInt16(life.Level.Value);
+    internal ref BodyWriter Incarnation(Incarnation incarnation) => ref UInt32(incarnation.Starts).UInt32(incarnation.Nonce).UInt16(incarnation.Level.Value);
 
     [UnscopedRef]
     internal ref BodyWriter Snapshot(SnapshotId snapshot) => ref Position(snapshot.Last).Int64(snapshot.Bytes).UInt32(snapshot.Checksum);

@@ -169,9 +169,9 @@ public sealed class OwnDirectoryTests
     public void A_leader_that_learns_of_a_later_incarnation_steps_down_immediately_and_persists_that_once_a_second_node_confirms()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
-        n1.Receive(2, new IdentityNotice(2, DirectoryOf(1), Life(2), new LogPosition(2, 1)));
+        n1.Receive(2, new IdentityNotice(2, DirectoryOf(1), IncarnationOf(2), new LogPosition(2, 1)));
         Assert.True(n1.Raft.IsLeader);
-        var notice = new IdentityNotice(2, DirectoryOf(1), Life(3), new LogPosition(2, 1));
+        var notice = new IdentityNotice(2, DirectoryOf(1), IncarnationOf(3), new LogPosition(2, 1));
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
         Assert.Equal((Role.Follower, DirectoryStanding.OlderImage, null), (n1.Raft.Role, n1.Raft.Standing, n1.Raft.Effects.Persist.Recovery));
@@ -184,7 +184,7 @@ public sealed class OwnDirectoryTests
     public void A_follower_that_learns_of_a_later_incarnation_keeps_its_leader()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Follow(term: 2);
-        n1.Receive(3, new IdentityNotice(2, DirectoryOf(1), Life(3), default));
+        n1.Receive(3, new IdentityNotice(2, DirectoryOf(1), IncarnationOf(3), default));
         Assert.Equal((N2, DirectoryStanding.OlderImage), (n1.Raft.Leader, n1.Raft.Standing));
     }
 

@@ -99,7 +99,7 @@ public sealed class PeerDirectoryTests
         n1.Admits(3, StampOf(3), MessageKind.PreVoteRequest);
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
         if (role == "follows") n1.Follow(term: 2);
-        Assert.Equal(isAdmitted, n1.Raft.Admits(N3, StampOf(3, life: 3), Incarnation.None, MessageKind.PreVoteRequest, n1.Now));
+        Assert.Equal(isAdmitted, n1.Raft.Admits(N3, StampOf(3, incarnation: 3), Incarnation.None, MessageKind.PreVoteRequest, n1.Now));
         Assert.Equal(-1, n1.Raft.ProgressOf(N3)!.ForkedInRound);
     }
 
@@ -113,7 +113,7 @@ public sealed class PeerDirectoryTests
         n1.Acknowledge(4);
         n1.Hear(4);
         Assert.Equal(1, peer.Match);
-        Assert.True(n1.Admits(4, StampOf(4, life: 3), MessageKind.HeartbeatResponse));
+        Assert.True(n1.Admits(4, StampOf(4, incarnation: 3), MessageKind.HeartbeatResponse));
         Assert.Equal((0, 2, ReplicationState.Probe), (peer.Match, peer.Next, peer.State));
     }
 
@@ -124,13 +124,13 @@ public sealed class PeerDirectoryTests
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         PeerProgress peer = n1.Raft.ProgressOf(N2)!;
-        DirectoryStamp stamp = isFork ? Fork : StampOf(2, life: 3);
+        DirectoryStamp stamp = isFork ? Fork : StampOf(2, incarnation: 3);
         n1.Beat();
         long round = n1.Raft.Round;
-        Assert.False(n1.Raft.Admits(N2, stamp, Life(2), MessageKind.HeartbeatResponse, n1.Now));
+        Assert.False(n1.Raft.Admits(N2, stamp, IncarnationOf(2), MessageKind.HeartbeatResponse, n1.Now));
         Assert.Equal((0, 2, round, false), (peer.Match, peer.Next, peer.ForkedInRound, peer.IsReplaced));
         n1.Beat();
-        Assert.False(n1.Raft.Admits(N2, stamp, Life(2), MessageKind.HeartbeatResponse, n1.Now));
+        Assert.False(n1.Raft.Admits(N2, stamp, IncarnationOf(2), MessageKind.HeartbeatResponse, n1.Now));
         Assert.Equal(round, peer.ForkedInRound);
         Assert.Equal(isFork ? 2 : 0, Notices(n1).Count);
     }
@@ -139,10 +139,10 @@ public sealed class PeerDirectoryTests
     public void A_late_frame_from_an_earlier_incarnation_gets_a_notice_of_the_latest_one_and_undoes_nothing()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Elect();
-        n1.Stamps[2] = StampOf(2, life: 3);
+        n1.Stamps[2] = StampOf(2, incarnation: 3);
         n1.Acknowledge(2);
-        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.HeartbeatResponse));
-        Assert.Equal([(N2, new IdentityNotice(2, DirectoryOf(2), Life(3), new LogPosition(2, 1)))], Notices(n1));
+        Assert.False(n1.Admits(2, StampOf(2, incarnation: 1), MessageKind.HeartbeatResponse));
+        Assert.Equal([(N2, new IdentityNotice(2, DirectoryOf(2), IncarnationOf(3), new LogPosition(2, 1)))], Notices(n1));
         Assert.Equal(1, n1.Raft.ProgressOf(N2)!.Match);
     }
 
@@ -150,10 +150,10 @@ public sealed class PeerDirectoryTests
     public void An_incarnation_before_the_logged_one_is_notified_of_that_one_unless_it_sends_a_notice_itself()
     {
         var n1 = new ScriptedRaft("1 2 3");
-        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.IdentityNotice));
+        Assert.False(n1.Admits(2, StampOf(2, incarnation: 1), MessageKind.IdentityNotice));
         Assert.Empty(Notices(n1));
-        Assert.False(n1.Admits(2, StampOf(2, life: 1), MessageKind.PreVoteRequest));
-        Assert.Equal([(N2, new IdentityNotice(1, DirectoryOf(2), Life(2), LogPosition.Origin))], Notices(n1));
+        Assert.False(n1.Admits(2, StampOf(2, incarnation: 1), MessageKind.PreVoteRequest));
+        Assert.Equal([(N2, new IdentityNotice(1, DirectoryOf(2), IncarnationOf(2), LogPosition.Origin))], Notices(n1));
     }
 
     [Fact]

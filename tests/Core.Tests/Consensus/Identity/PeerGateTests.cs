@@ -24,10 +24,10 @@ public sealed class PeerGateTests
     [Fact]
     public void An_incarnation_before_the_logged_or_the_last_seen_one_is_rejected()
     {
-        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 1)));
-        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, life: 4)));
-        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 3), responding: 3));
-        Assert.Equal(SenderCheckResult.EarlierLife, Check(StampOf(2, life: 2)));
+        Assert.Equal(SenderCheckResult.EarlierIncarnation, Check(StampOf(2, incarnation: 1)));
+        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, incarnation: 4)));
+        Assert.Equal(SenderCheckResult.EarlierIncarnation, Check(StampOf(2, incarnation: 3), responding: 3));
+        Assert.Equal(SenderCheckResult.EarlierIncarnation, Check(StampOf(2, incarnation: 2)));
         Assert.Equal(SenderCheckResult.Admitted, Check(Wiped));
     }
 
@@ -43,18 +43,18 @@ public sealed class PeerGateTests
         bool wasHeard, int silentMs, uint responding, bool hasLeader, bool isBelieved)
     {
         if (wasHeard) Check(StampOf(2), at: 5000);
-        SenderCheckResult result = Check(StampOf(2, life: 3), 5000 + silentMs, responding, hasLeader);
-        Assert.Equal(isBelieved ? SenderCheckResult.Admitted : SenderCheckResult.LifeBeforeGoesOn, result);
-        Assert.Equal(Life(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
+        SenderCheckResult result = Check(StampOf(2, incarnation: 3), 5000 + silentMs, responding, hasLeader);
+        Assert.Equal(isBelieved ? SenderCheckResult.Admitted : SenderCheckResult.PreviousIncarnationRunning, result);
+        Assert.Equal(IncarnationOf(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
     }
 
     [Fact]
     public void A_logged_or_accepted_incarnation_stays_accepted_whatever_responds_at_the_address()
     {
         Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2), responding: 9));
-        Check(StampOf(2, life: 3), responding: 3);
-        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, life: 3), responding: 9));
-        Assert.Equal(SenderCheckResult.LifeBeforeGoesOn, Check(StampOf(2, life: 3) with { Directory = OtherDirectory }, responding: 9));
+        Check(StampOf(2, incarnation: 3), responding: 3);
+        Assert.Equal(SenderCheckResult.Admitted, Check(StampOf(2, incarnation: 3), responding: 9));
+        Assert.Equal(SenderCheckResult.PreviousIncarnationRunning, Check(StampOf(2, incarnation: 3) with { Directory = OtherDirectory }, responding: 9));
     }
 
     [Theory]
@@ -84,11 +84,11 @@ public sealed class PeerGateTests
     [Fact]
     public void A_new_incarnation_is_recorded_once_and_again_after_the_previous_one_has_sent_a_frame()
     {
-        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
-        Assert.False(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 3)));
-        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, incarnation: 3)));
+        Assert.False(_gate.TryRecordNextIncarnation(N2, StampOf(2, incarnation: 3)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, incarnation: 4)));
         Check(StampOf(2));
-        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, life: 4)));
+        Assert.True(_gate.TryRecordNextIncarnation(N2, StampOf(2, incarnation: 4)));
     }
 
     [Fact]
@@ -96,10 +96,10 @@ public sealed class PeerGateTests
     {
         Assert.False(_gate.IsNewFork(N2, Fork));
         Check(StampOf(2));
-        Assert.False(_gate.IsNewFork(N2, StampOf(2, life: 1)));
+        Assert.False(_gate.IsNewFork(N2, StampOf(2, incarnation: 1)));
         Assert.False(_gate.IsNewFork(N2, Fork with { Directory = OtherDirectory }));
         Assert.True(_gate.IsNewFork(N2, Fork));
-        IsRejectedForLong(StampOf(2, life: 1), at: 0);
+        IsRejectedForLong(StampOf(2, incarnation: 1), at: 0);
         Assert.True(_gate.IsNewFork(N2, Fork));
         IsRejectedForLong(Fork, at: 0);
         Assert.False(_gate.IsNewFork(N2, Fork));
@@ -112,8 +112,8 @@ public sealed class PeerGateTests
         Assert.False(IsRejectedForLong(Fork, at: 6999));
         Assert.True(IsRejectedForLong(Fork, at: 7000));
         Assert.False(IsRejectedForLong(Fork, at: 7001));
-        Assert.False(IsRejectedForLong(StampOf(2, life: 1), at: 8000));
-        Assert.True(IsRejectedForLong(StampOf(2, life: 1), at: 10_000));
+        Assert.False(IsRejectedForLong(StampOf(2, incarnation: 1), at: 8000));
+        Assert.True(IsRejectedForLong(StampOf(2, incarnation: 1), at: 10_000));
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class PeerGateTests
     }
 
     private SenderCheckResult Check(DirectoryStamp sender, int at = 0, uint responding = 0, bool hasLeader = false) =>
-        _gate.CheckSender(N2, sender, StampOf(1), Parse("2").Members[0], isResponse: false, Life(responding), hasLeader, Ms(at));
+        _gate.CheckSender(N2, sender, StampOf(1), Parse("2").Members[0], isResponse: false, IncarnationOf(responding), hasLeader, Ms(at));
 
     private bool IsRejectedForLong(DirectoryStamp sender, int at) => _gate.RecordRejection(N2, sender, Ms(at), Ms(2000));
 }

@@ -24,7 +24,7 @@ public sealed class CopiedDirectoryTests
             {
                 for (uint to = 1; to <= 3; to++)
                 {
-                    if (to != copy) _cluster.Deliver(copy, NextLifeOf(copy), to, new PreVoteRequest(leader.Raft.Term + 1, leader.Raft.Log.Last));
+                    if (to != copy) _cluster.Deliver(copy, NextIncarnationOf(copy), to, new PreVoteRequest(leader.Raft.Term + 1, leader.Raft.Log.Last));
                 }
             }
         }
@@ -128,7 +128,7 @@ public sealed class CopiedDirectoryTests
 
     private void CopySpeaks(uint of, uint to)
     {
-        _cluster.Deliver(of, NextLifeOf(of), to, new PreVoteRequest(_cluster[of].Raft.Term + 1, _cluster[of].Raft.Log.Last));
+        _cluster.Deliver(of, NextIncarnationOf(of), to, new PreVoteRequest(_cluster[of].Raft.Term + 1, _cluster[of].Raft.Log.Last));
         _cluster.Mail.RemoveAll(letter => letter.To == of && letter.From == to);
     }
 
@@ -144,7 +144,7 @@ public sealed class CopiedDirectoryTests
         Assert.All(ids, id => Assert.Equal(DirectoryStanding.Member, _cluster[id].Raft.Standing));
     }
 
-    private DirectoryStamp NextLifeOf(uint id)
+    private DirectoryStamp NextIncarnationOf(uint id)
     {
         DirectoryStamp stamp = _cluster[id].Raft.Stamp;
         Incarnation running = stamp.Incarnation;

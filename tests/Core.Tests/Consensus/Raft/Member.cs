@@ -29,7 +29,7 @@ internal sealed partial class Member
     private RecoveryReason _recovery;
     private long _committed;
     private ulong _wipes;
-    private Incarnation _life;
+    private Incarnation _incarnation;
     private uint _nonces;
     private PastLives _past;
     private (HardState HardState, Entry[] Entries, Incarnation Life, PastLives Past) _image;
@@ -85,7 +85,7 @@ internal sealed partial class Member
         _hardState = default;
         _recovery = default;
         _committed = 0;
-        _life = default;
+        _incarnation = default;
         _past = default;
         _wipes++;
         Restart();
@@ -93,17 +93,17 @@ internal sealed partial class Member
     }
 
     /// <summary>Takes a copy of the directory for <see cref="Rollback"/> to restore.</summary>
-    public void TakeImage() => _image = (_hardState, [.. _disk], _life, _past);
+    public void TakeImage() => _image = (_hardState, [.. _disk], _incarnation, _past);
 
     /// <summary>Restarts the node on the directory as it was when the copy was taken.</summary>
     /// <param name="starts">The number of times that the process is started on the copy, at least one.</param>
     public void Rollback(int starts = 1)
     {
-        (_hardState, Entry[] entries, _life, _past) = _image;
+        (_hardState, Entry[] entries, _incarnation, _past) = _image;
         _disk.Clear();
         _disk.AddRange(entries);
         _committed = 0;
-        for (int i = 1; i < starts; i++) BeginLife();
+        for (int i = 1; i < starts; i++) BeginIncarnation();
         Restart();
         Pump();
     }
@@ -225,7 +225,7 @@ internal sealed partial class Member
         var random = DeterministicRandom.For(7, Id.Value);
         return new RaftNode(
             Id, _cluster.Membership, _cluster.Options with { KnownLevel = Level }, _hardState, log, random, _cluster.Now, _snapshot, _cluster.Snapshots, _recovery,
-            BeginLife(), committed: _committed = Math.Min(_committed, log.LastIndex));
+            BeginIncarnation(), committed: _committed = Math.Min(_committed, log.LastIndex));
     }
 
     /// <summary>The newest feature level of the release that the node runs after its next restart.</summary>
@@ -234,12 +234,12 @@ internal sealed partial class Member
     /// <summary>How long the node protected a leader before its next restart, in milliseconds.</summary>
     public uint ProtectedMs { get; set; }
 
-    private DirectoryStamp BeginLife()
+    private DirectoryStamp BeginIncarnation()
     {
         if (Identity.IsNone) return default;
-        _past = _past.After(_life);
-        _life = new Incarnation(_life.Starts + 1, ++_nonces);
-        return new DirectoryStamp(Identity, _life, HistoryId.None, _past, ProtectsMs: ProtectedMs);
+        _past = _past.After(_incarnation);
+        _incarnation = new Incarnation(_incarnation.Starts + 1, ++_nonces);
+        return new DirectoryStamp(Identity, _incarnation, HistoryId.None, _past, ProtectsMs: ProtectedMs);
     }
 
     /// <summary>Decodes frames into messages again, so that tests can read them and create their own.</summary>

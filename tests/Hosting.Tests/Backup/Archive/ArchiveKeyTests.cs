@@ -27,9 +27,9 @@ public sealed class ArchiveKeyTests : IDisposable
     public async Task After_a_lost_key_the_new_key_restores_the_last_state_and_verify_names_the_old_files_and_continues()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
-        await WriteOneLifeAsync(cluster, FirstKey);
+        await WriteOneIncarnationAsync(cluster, FirstKey);
         string[] oldFiles = _place.FilesOf("*");
-        long revision = await WriteOneLifeAsync(cluster, OtherKey);
+        long revision = await WriteOneIncarnationAsync(cluster, OtherKey);
 
         Assert.Equal(revision, await RestoreLastAsync(OtherKey));
         await cluster.UntilLoggedAsync($"need the key {_firstKeyId}");
@@ -46,14 +46,14 @@ public sealed class ArchiveKeyTests : IDisposable
         string both = _place.Path + "-both.key", reversed = _place.Path + "-reversed.key";
         await File.WriteAllTextAsync(both, await File.ReadAllTextAsync(FirstKey) + await File.ReadAllTextAsync(OtherKey));
         await File.WriteAllTextAsync(reversed, await File.ReadAllTextAsync(OtherKey) + await File.ReadAllTextAsync(FirstKey));
-        foreach (string keys in (string[])[FirstKey, both, reversed]) await WriteOneLifeAsync(cluster, keys);
+        foreach (string keys in (string[])[FirstKey, both, reversed]) await WriteOneIncarnationAsync(cluster, keys);
         Assert.Single(_place.FilesOf("*.snap"));
         Assert.True((await VerifyAsync(both)).IsSound);
 
         // Only runs in the middle need the other key: neither the full backup nor the newest run does.
-        Assert.Equal(await WriteOneLifeAsync(cluster, FirstKey), await RestoreLastAsync(FirstKey));
-        await WriteOneLifeAsync(cluster, both);
-        Assert.Equal(await WriteOneLifeAsync(cluster, OtherKey), await RestoreLastAsync(OtherKey));
+        Assert.Equal(await WriteOneIncarnationAsync(cluster, FirstKey), await RestoreLastAsync(FirstKey));
+        await WriteOneIncarnationAsync(cluster, both);
+        Assert.Equal(await WriteOneIncarnationAsync(cluster, OtherKey), await RestoreLastAsync(OtherKey));
         Assert.Equal(3, _place.FilesOf("*.snap").Length);
     }
 
@@ -108,9 +108,9 @@ public sealed class ArchiveKeyTests : IDisposable
     public async Task A_node_without_a_key_starts_no_unencrypted_lineage_next_to_the_encrypted_one()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
-        await WriteOneLifeAsync(cluster, FirstKey);
+        await WriteOneIncarnationAsync(cluster, FirstKey);
         Dictionary<string, byte[]> image = Directory.GetFiles(cluster.DirectoryOf(1)).ToDictionary(file => file, File.ReadAllBytes);
-        await WriteOneLifeAsync(cluster, FirstKey);
+        await WriteOneIncarnationAsync(cluster, FirstKey);
         foreach (string file in Directory.GetFiles(cluster.DirectoryOf(1))) File.Delete(file);
         foreach ((string file, byte[] bytes) in image) await File.WriteAllBytesAsync(file, bytes);
 
@@ -123,8 +123,8 @@ public sealed class ArchiveKeyTests : IDisposable
     public async Task An_unencrypted_archive_counts_as_encrypted_from_its_first_encrypted_run_on()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);
-        await WriteOneLifeAsync(cluster, keys: null);
-        await WriteOneLifeAsync(cluster, FirstKey);
+        await WriteOneIncarnationAsync(cluster, keys: null);
+        await WriteOneIncarnationAsync(cluster, FirstKey);
         string[] files = _place.FilesOf("*");
 
         await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "secret");
@@ -134,7 +134,7 @@ public sealed class ArchiveKeyTests : IDisposable
 
     /// <summary>Runs a single node until it reports that a new write can be restored.</summary>
     /// <returns>The revision of that write.</returns>
-    private static async Task<long> WriteOneLifeAsync(EngineCluster cluster, string? keys)
+    private static async Task<long> WriteOneIncarnationAsync(EngineCluster cluster, string? keys)
     {
         EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Backup.EncryptionKeyPath = keys);
         await EngineCluster.UntilAsync(() => engine.Metrics.BackupRevision > 0);

@@ -101,16 +101,16 @@ public sealed class IdentityFileTests : IDisposable
     [InlineData(false, 400U, "")]
     [InlineData(false, 500U, Overwritten)]
     [InlineData(true, 400U, Overwritten)]
-    public void Opening_the_log_updates_the_identity_file_only_if_something_has_changed(bool isNewLife, uint protectsMs, string changes)
+    public void Opening_the_log_updates_the_identity_file_only_if_something_has_changed(bool isNewIncarnation, uint protectsMs, string changes)
     {
         Begin(hasLog: false);
         DirectoryIdentity.OnLogOpened(_disk, 400);
-        if (isNewLife) Begin();
+        if (isNewIncarnation) Begin();
         var journal = new DiskJournal(_disk);
         DirectoryIdentity.OnLogOpened(_disk, protectsMs);
         Assert.Equal(changes, $"{journal}");
         DirectoryLife next = Begin();
-        Assert.Equal((isNewLife ? 2U : 1U, protectsMs), (next.InLog, next.ProtectedMs));
+        Assert.Equal((isNewIncarnation ? 2U : 1U, protectsMs), (next.InLog, next.ProtectedMs));
     }
 
     [Fact]

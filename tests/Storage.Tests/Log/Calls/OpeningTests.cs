@@ -148,9 +148,9 @@ public sealed class OpeningTests : IDisposable
     [InlineData(1U, RecoveryReason.Superseded)]
     [InlineData(4U, RecoveryReason.Superseded)]
     [InlineData(5U, RecoveryReason.None)]
-    public void Only_a_log_that_names_an_earlier_incarnation_is_a_stale_copy(uint life, RecoveryReason expected)
+    public void Only_a_log_that_names_an_earlier_incarnation_is_a_stale_copy(uint incarnation, RecoveryReason expected)
     {
-        _bench.Options = LogHarness.Tiny with { Life = life };
+        _bench.Options = LogHarness.Tiny with { Life = incarnation };
         _bench.Begin(1);
         _bench.Options = LogHarness.Tiny with { Life = 6, LifeKnown = 5 };
         Assert.Equal(expected, _bench.Open().Recovery);

@@ -23,7 +23,7 @@ public sealed class HardStatePlacesTests : IDisposable
 
     public HardStatePlacesTests()
     {
-        _copy = new HardStateFile(_disk, new NodeIdentity(7), life: 5);
+        _copy = new HardStateFile(_disk, new NodeIdentity(7), incarnationNumber: 5);
         _copy.Open(Vote, LogCompleteness.Whole, Reach, committed: 9);
     }
 

@@ -44,9 +44,9 @@ public sealed class FormatPartsTests
     public void The_next_incarnation_gets_the_most_severe_recovery_reason(RecoveryReason before, long bootId, bool isCorrupted, bool hasFailed, RecoveryReason next)
     {
         var options = new WriteAheadLogOptions { AcknowledgesUnsynced = true, BootId = 7 };
-        var life = new LogIncarnation(bootId, before);
-        Assert.Equal(new LogIncarnation(7, next), life.Next(options, isCorrupted, hasFailed));
-        Assert.Equal(new LogIncarnation(0, next), life.Next(options with { AcknowledgesUnsynced = false }, isCorrupted, hasFailed));
+        var incarnation = new LogIncarnation(bootId, before);
+        Assert.Equal(new LogIncarnation(7, next), incarnation.Next(options, isCorrupted, hasFailed));
+        Assert.Equal(new LogIncarnation(0, next), incarnation.Next(options with { AcknowledgesUnsynced = false }, isCorrupted, hasFailed));
     }
 
     [Fact]

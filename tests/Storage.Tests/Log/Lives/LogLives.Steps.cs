@@ -10,7 +10,7 @@ using DEngine.Testing;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>The operations that a node performs on its log.</summary>
-internal sealed partial class LogLives
+internal sealed partial class LogIncarnations
 {
     private long Term => _hardState.Term;
 

@@ -17,7 +17,7 @@ namespace DEngine.Storage.Tests.Wal.Lives;
 /// and synced data is corrupted: records, headers, the hard-state file and snapshots. Each startup must return all acknowledged entries, or
 /// report that something is missing.
 /// </summary>
-internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDisposable
+internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : IDisposable
 {
     private static readonly PowerLossPolicy[] Losses = [PowerLossPolicy.LoseEverything, PowerLossPolicy.KeepEverything, PowerLossPolicy.Shuffle];
 
@@ -78,10 +78,10 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
 
     private void LiveOn()
     {
-        for (long lives = _random.Between(2, 6); lives > 0; lives--)
+        for (long incarnations = _random.Between(2, 6); incarnations > 0; incarnations--)
         {
             Live();
-            EndLife();
+            EndIncarnation();
             if (!_disk.HasUnsynced && _random.Chance(0.5)) Corrupt();
         }
 
@@ -123,7 +123,7 @@ internal sealed partial class LogLives(ulong seed, bool isMemoryFirst) : IDispos
 
     private void CrashWithin(int operations) => _disk.Faults = new CrashAt(_random.Between(1, operations), (DiskFaultKind)_random.Between(1, 3));
 
-    private void EndLife()
+    private void EndIncarnation()
     {
         if (_random.Chance(0.5))
         {

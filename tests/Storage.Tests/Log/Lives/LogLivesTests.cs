@@ -3,7 +3,7 @@ using DEngine.Tests.Shared;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>Subjects a log to random combinations of all faults, which no scripted test would cover.</summary>
-public sealed class LogLivesTests
+public sealed class LogIncarnationsTests
 {
     private static readonly int Runs = TestSize.Of(1333, 4000);
 
@@ -16,9 +16,9 @@ public sealed class LogLivesTests
         int rejected = 0;
         for (ulong seed = 1; seed <= (ulong)Runs; seed++)
         {
-            LogLives lives = Run(seed, isMemoryFirst);
-            corrupted += lives.CorruptedStartups;
-            if (lives.IsRejected) rejected++;
+            LogIncarnations incarnations = Run(seed, isMemoryFirst);
+            corrupted += incarnations.CorruptedStartups;
+            if (incarnations.IsRejected) rejected++;
         }
 
         Assert.True(corrupted > Runs, "damage happens");
@@ -34,11 +34,11 @@ public sealed class LogLivesTests
     [InlineData(26686, true)]
     public void Seeds_that_once_found_a_bug_still_pass(ulong seed, bool isMemoryFirst) => Run(seed, isMemoryFirst);
 
-    private static LogLives Run(ulong seed, bool isMemoryFirst)
+    private static LogIncarnations Run(ulong seed, bool isMemoryFirst)
     {
-        using var lives = new LogLives(seed, isMemoryFirst);
-        Exception? problem = Record.Exception(lives.Run);
+        using var incarnations = new LogIncarnations(seed, isMemoryFirst);
+        Exception? problem = Record.Exception(incarnations.Run);
         Assert.True(problem is null, $"seed {seed}: {problem}");
-        return lives;
+        return incarnations;
     }
 }

@@ -92,7 +92,7 @@ public sealed class AfterCorruptionTests
             "index" => header with { NextIndex = header.NextIndex + 1 },
             "term" => header with { HardState = new HardState(1, Voted.VotedFor) },
             "vote" => header with { HardState = new HardState(Voted.Term, NodeId.None) },
-            "life" => header with { Life = new LogIncarnation(7, RecoveryReason.None) },
+            "life" => header with { Incarnation = new LogIncarnation(7, RecoveryReason.None) },
             _ => header with { PreviousChecksum = ~header.PreviousChecksum },
         };
         forged.Write(bytes);

@@ -105,7 +105,7 @@ public sealed class ReplayedCorruptionTests
         using var log = new ScriptedSegments("1:1 term=2 unsynced |");
         SegmentHeader right = log.Headers[1];
         SegmentHeader[] wrong =
-            [right with { NextIndex = 3 }, right with { HardState = default }, right with { Life = default }, right with { PreviousChecksum = 1 }];
+            [right with { NextIndex = 3 }, right with { HardState = default }, right with { Incarnation = default }, right with { PreviousChecksum = 1 }];
         foreach (SegmentHeader header in wrong)
         {
             log.Write(header);
@@ -127,7 +127,7 @@ public sealed class ReplayedCorruptionTests
     {
         using var log = new ScriptedSegments("1:1 term=2? unsynced? 1:2 | 1:3");
         LogReplay replay = log.Replay();
-        Assert.Equal((2L, true, RecoveryReason.UnsyncedLost), (replay.HardState.Term, replay.IsHardStateCertain, replay.Life.Recovery));
+        Assert.Equal((2L, true, RecoveryReason.UnsyncedLost), (replay.HardState.Term, replay.IsHardStateCertain, replay.Incarnation.Recovery));
     }
 
     [Theory]

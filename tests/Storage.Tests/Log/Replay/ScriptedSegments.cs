@@ -22,7 +22,7 @@ internal sealed class ScriptedSegments : IDisposable
     private readonly List<LostRegion> _places = [];
     private long _nextIndex = 1;
     private HardState _hardState;
-    private LogIncarnation _life;
+    private LogIncarnation _incarnation;
     private long _synced;
 
     public ScriptedSegments(string script)
@@ -85,7 +85,7 @@ internal sealed class ScriptedSegments : IDisposable
 
     private void AddSegment(char fate)
     {
-        var header = new SegmentHeader(End.Sequence + 1, _nextIndex, _hardState, Chain, End.Offset, _life, IsRecycled: false);
+        var header = new SegmentHeader(End.Sequence + 1, _nextIndex, _hardState, Chain, End.Offset, _incarnation, IsRecycled: false);
         _headers.Add(header);
         Disk.Create(SegmentName.Of(header.Sequence)).Dispose();
         Write(LogAddress.At(header.Sequence, 0), new byte[2048]);
@@ -100,7 +100,7 @@ internal sealed class ScriptedSegments : IDisposable
         if (kind is RecordKind.Entry or RecordKind.Restart) _nextIndex = index + 1;
         if (kind == RecordKind.Truncate) _nextIndex = index;
         if (kind == RecordKind.HardState) _hardState = new HardState(term, default);
-        if (kind == RecordKind.Life) _life = new LogIncarnation(0, (RecoveryReason)term);
+        if (kind == RecordKind.Life) _incarnation = new LogIncarnation(0, (RecoveryReason)term);
         if (step[0] != '~') _synced = End.Packed;
         var record = new RecordHeader(0, Chain, 0, kind, 0, index, term, _synced);
         byte[] bytes = new byte[RecordHeader.Bytes];

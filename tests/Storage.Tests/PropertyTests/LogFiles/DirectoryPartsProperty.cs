@@ -245,9 +245,9 @@ internal sealed class DirectoryPartsProperty : IDisposable
         using var disk = new SimulatedDisk();
         (bool isOlder, bool hasNote) = (_random.Chance(0.3), _random.Chance(0.3));
         (NodeIdentity ofLog, bool hasIdentity) = (_random.Chance(0.2) ? default : new(_random.Chance(0.3) ? 9 : Owner.Value), _random.Chance(0.9));
-        for (int life = 1; hasIdentity && life <= (isOlder ? 2 : 1); life++)
+        for (int incarnation = 1; hasIdentity && incarnation <= (isOlder ? 2 : 1); incarnation++)
         {
-            DirectoryIdentity.Begin(disk, new DirectoryOwner("test", new NodeId(1)), hasLog: life > 1, () => Owner.Value, nonce: 1);
+            DirectoryIdentity.Begin(disk, new DirectoryOwner("test", new NodeId(1)), hasLog: incarnation > 1, () => Owner.Value, nonce: 1);
             DirectoryIdentity.OnLogOpened(disk);
         }
 

@@ -39,7 +39,7 @@ internal sealed class IdentityProperty : IDisposable
     public static void Run(DeterministicRandom random)
     {
         using var test = new IdentityProperty(random);
-        for (int life = 0; life < 8; life++) test.Live();
+        for (int incarnation = 0; incarnation < 8; incarnation++) test.Live();
     }
 
     public void Dispose() => _disk.Dispose();
@@ -86,9 +86,9 @@ internal sealed class IdentityProperty : IDisposable
         byte[][] copies = ReadCopies();
         bool hasLog = _random.Chance(copies.Length > 0 ? 0.85 : 0.1), isOwn = _random.Chance(0.95);
         (ulong generated, uint nonce) = (_random.NextUInt64() | 1, (uint)_random.Between(1, uint.MaxValue));
-        DirectoryLife life = default;
+        DirectoryLife incarnation = default;
         (DirectoryOwner owner, bool isOnlyVoter) = (isOwn ? _owner : _owner with { Node = new NodeId(4) }, _random.Chance(0.3));
-        Exception? error = Call(() => life = DirectoryIdentity.Begin(_disk, owner, hasLog, () => generated, nonce, isOnlyVoter));
+        Exception? error = Call(() => incarnation = DirectoryIdentity.Begin(_disk, owner, hasLog, () => generated, nonce, isOnlyVoter));
         bool isUnknown = hasLog && (copies.Length == 0 || IdentityOf(copies[0]) != IdentityOf(copies[^1]));
         if (isUnknown || (copies.Length > 0 && !isOwn))
         {
@@ -109,8 +109,8 @@ internal sealed class IdentityProperty : IDisposable
             // If both copies have the same startup count, either may be used.
             uint starts = hasLog ? copies.Max(copy => U32(copy, StartsAt)) : 0;
             byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(generated)];
-            byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (life.InLog, life.ProtectedMs)) ?? choices[0];
-            CheckIncarnation(life, before, nonce, isRepaired: copies.Length == 1);
+            byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (incarnation.InLog, incarnation.ProtectedMs)) ?? choices[0];
+            CheckIncarnation(incarnation, before, nonce, isRepaired: copies.Length == 1);
         }
 
         _disk.ProcessCrash();
@@ -119,7 +119,7 @@ internal sealed class IdentityProperty : IDisposable
         _unsyncedAt = null;
     }
 
-    private void CheckIncarnation(DirectoryLife life, byte[] before, uint nonce, bool isRepaired)
+    private void CheckIncarnation(DirectoryLife incarnation, byte[] before, uint nonce, bool isRepaired)
     {
         byte[] due = [.. before];
         before.AsSpan(PastAt, PastLives.Bytes - 4).CopyTo(due.AsSpan(PastAt + 4));
@@ -128,7 +128,7 @@ internal sealed class IdentityProperty : IDisposable
         var told = new DirectoryLife(
             new NodeIdentity(IdentityOf(due)), new Incarnation(starts, nonce), PastLives.Read(due.AsSpan(PastAt)), U32(due, InLogAt), isRepaired,
             U32(due, ProtectsAt));
-        if (life != told) throw Broken($"begins {life}; it is to begin {told}");
+        if (incarnation != told) throw Broken($"begins {incarnation}; it is to begin {told}");
         CheckDurable(due);
         for (long left = _random.Next(3); left > 0; left--)
         {

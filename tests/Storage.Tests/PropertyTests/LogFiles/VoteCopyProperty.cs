@@ -19,7 +19,7 @@ internal sealed class VoteCopyProperty : IDisposable
 {
     private const int HalfBytes = 256, PlaceBytes = 512;
     private const long LostReach = (long)int.MaxValue << 32;
-    private const uint Life = 9;
+    private const uint IncarnationNumber = 9;
 
     private readonly SimulatedDisk _disk = new();
     private readonly RandomDiskFaults _faults;
@@ -34,7 +34,7 @@ internal sealed class VoteCopyProperty : IDisposable
         _random = random;
         _owner = (ulong)_random.Next(3);
         _faults = new RandomDiskFaults(_random.NextUInt64()) { FullShare = 1, Watcher = Count };
-        _file = new HardStateFile(_disk, new NodeIdentity(_owner), Life);
+        _file = new HardStateFile(_disk, new NodeIdentity(_owner), IncarnationNumber);
     }
 
     public static void Run(DeterministicRandom random)
@@ -145,7 +145,7 @@ internal sealed class VoteCopyProperty : IDisposable
         _disk.Faults = new FailingDirectory();
         if (_random.Chance(0.3)) Succeeds(_disk.SyncDirectory);
         _disk.Faults = _faults;
-        VoteCopy due = GenerateContent() with { Owner = _owner, Life = Life };
+        VoteCopy due = GenerateContent() with { Owner = _owner, Life = IncarnationNumber };
         _faults.Chance = isNew ? 0.3 : 0;
         if (!Succeeds(() => _file.Open(due.Vote, (LogCompleteness)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
         {
@@ -193,7 +193,7 @@ internal sealed class VoteCopyProperty : IDisposable
                 isUnsynced &= isRejected;
             }
 
-            var kept = new VoteCopy(_file.Written, (byte)_file.Standing, _file.Reach.Packed, _owner, Life, _file.Committed);
+            var kept = new VoteCopy(_file.Written, (byte)_file.Standing, _file.Reach.Packed, _owner, IncarnationNumber, _file.Committed);
             if (kept != due || (!isRejected && VoteCopy.Read(_disk) != due)) throw Broken($"is to say {due}; it keeps {kept}, and says {VoteCopy.Read(_disk)}");
             if (_cost != price) throw Broken($"takes {_cost} writes and syncs for what takes {price}");
         }

@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <content>Injects corruption between two processes and under the scrub, one position at a time and only where the outcome is predictable.</content>
-internal sealed partial class LogLifeProperty
+internal sealed partial class LogLifecycleProperty
 {
     /// <summary>The records that were corrupted while the log was running, and that it has not repaired.</summary>
     private readonly List<CorruptedRegion> _corruptedRegions = [];

@@ -3,7 +3,7 @@ using DEngine.Core.Persistence;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <content>Checks drops, and the space that they free (D7, S3).</content>
-internal sealed partial class LogLifeProperty
+internal sealed partial class LogLifecycleProperty
 {
     private const long NotClosed = long.MaxValue;
 

@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <content>Ends a process, and checks the startup of the next one.</content>
-internal sealed partial class LogLifeProperty
+internal sealed partial class LogLifecycleProperty
 {
     private long _bootId = 1;
 

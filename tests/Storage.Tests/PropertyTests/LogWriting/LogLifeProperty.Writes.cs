@@ -8,7 +8,7 @@ using DEngine.Simulation.Oracle;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <content>Generates and checks batches and syncs.</content>
-internal sealed partial class LogLifeProperty
+internal sealed partial class LogLifecycleProperty
 {
     private long _term;
     private bool _isFinishing;
@@ -201,8 +201,8 @@ internal sealed partial class LogLifeProperty
         _isFinishing = false;
         if (outcome != Outcome.Done) return;
         Vouch();
-        JournalRecord? life = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Life);
-        if (life is null || State.BootId != 0 || life.SyncedThrough != life.Address || (IsAtEase && _watch.IsCopyUnsynced))
+        JournalRecord? incarnation = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Life);
+        if (incarnation is null || State.BootId != 0 || incarnation.SyncedThrough != incarnation.Address || (IsAtEase && _watch.IsCopyUnsynced))
             throw Broken("has finished, and does not say durably that everything before is synced");
         CheckCopy();
     }

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 /// Everything that the log writes goes into a journal. The calls determine what the journal must contain, and the journal determines what a
 /// startup must find and which files must exist.
 /// </summary>
-internal sealed partial class LogLifeProperty : IDisposable
+internal sealed partial class LogLifecycleProperty : IDisposable
 {
     private const int NoteBytes = 16 * JournalRecord.HeadBytes, UnsyncedReachBytes = 1 << 20;
 
@@ -37,7 +37,7 @@ internal sealed partial class LogLifeProperty : IDisposable
     /// <summary>The number of journal records, and the length of the last segment's file, when the call began.</summary>
     private (int Count, long FileBytes) _before;
 
-    private LogLifeProperty(DeterministicRandom random)
+    private LogLifecycleProperty(DeterministicRandom random)
     {
         _random = random;
         _faults = new RandomDiskFaults(_random.NextUInt64()) { FullShare = Pick(0.4, 0.7, 0.95) };
@@ -64,7 +64,7 @@ internal sealed partial class LogLifeProperty : IDisposable
 
     public static void Run(DeterministicRandom random)
     {
-        using var test = new LogLifeProperty(random);
+        using var test = new LogLifecycleProperty(random);
         for (int steps = test._isLarge ? 10 : 70; steps > 0 && !test._isOver; steps--)
         {
             if (test._log is null) test.Start(default);

@@ -106,7 +106,7 @@ internal sealed class GeneratedSegments
     private void Rotate()
     {
         long sequence = (End >> 32) + 1;
-        var header = new SegmentHeader(sequence, _state.Next, _state.Vote, _chain, (uint)End, _state.Life, _dice.Chance(0.4));
+        var header = new SegmentHeader(sequence, _state.Next, _state.Vote, _chain, (uint)End, _state.Incarnation, _dice.Chance(0.4));
         Parts.Add(new LogPart(sequence << 32, LogBytes.Header(header), _state));
         _synced = End = (sequence << 32) + LogBytes.SectorBytes;
     }
@@ -141,8 +141,8 @@ internal sealed class GeneratedSegments
 
     private void Live(RecoveryReason recovery)
     {
-        var life = new LogIncarnation(_dice.Below(2), recovery);
-        Add(RecordKind.Life, LogBytes.Note(life.BootId, (long)recovery), _state with { Life = life });
+        var incarnation = new LogIncarnation(_dice.Below(2), recovery);
+        Add(RecordKind.Life, LogBytes.Note(incarnation.BootId, (long)recovery), _state with { Incarnation = incarnation });
     }
 
     /// <summary>Restarts the log after a newer snapshot, or from the first entry, as after the loss of the only snapshot.</summary>

@@ -81,7 +81,7 @@ internal sealed class ExpectedReplay
 
     public HardState Vote { get; private set; }
 
-    public LogIncarnation Life { get; private set; }
+    public LogIncarnation Incarnation { get; private set; }
 
     public long End { get; private set; }
 
@@ -150,7 +150,7 @@ internal sealed class ExpectedReplay
         }
 
         (State, Vote, IsVoteCertain) = (header.After, header.After.Vote, true);
-        if (State.Life != Life) TakeLife(State.Life, header.Address);
+        if (State.Incarnation != Incarnation) TakeIncarnation(State.Incarnation, header.Address);
     }
 
     private void TakeRecords(List<LogPart> segment, List<LogPart> next)
@@ -256,7 +256,7 @@ internal sealed class ExpectedReplay
         (End, Chain, State) = (End + record.Length, record.Chain, record.After);
         if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsAfterCorruption = false;
         if (record.Kind == RecordKind.HardState) (Vote, IsVoteCertain) = (new HardState(record.Term, new NodeId((uint)record.Index)), true);
-        if (record.Kind == RecordKind.Life) TakeLife(State.Life, record.Address);
+        if (record.Kind == RecordKind.Life) TakeIncarnation(State.Incarnation, record.Address);
         if (record.Kind == RecordKind.Lost) Report(record.Address, "was previously marked as lost", record.Index);
         if (record.Kind == RecordKind.Fill && _openGap > 0) _together.Add((_openGap, record.Sequence));
         if (record.Kind != RecordKind.Drop) return;
@@ -269,11 +269,11 @@ internal sealed class ExpectedReplay
     }
 
     /// <summary>The end of a recovery resolves only the corruption that the node knew of (Y2).</summary>
-    private void TakeLife(LogIncarnation life, long address)
+    private void TakeIncarnation(LogIncarnation incarnation, long address)
     {
-        Life = life;
+        Incarnation = incarnation;
         if (Corruptions.Count > 0 && address >= _knownFrom) IsAfterCorruption = false;
-        if (life.Recovery != RecoveryReason.None || (Corruptions.Count > 0 && address < _knownFrom)) return;
+        if (incarnation.Recovery != RecoveryReason.None || (Corruptions.Count > 0 && address < _knownFrom)) return;
         Corruptions.Clear();
         if (_openGap > 0) _together.Add((_openGap, address >> 32));
         _openGap = 0;

@@ -25,7 +25,7 @@ internal static class FormatProperty
         Header(dice);
         Reader(dice);
         Names(dice);
-        for (int i = 0; i < 8; i++) Lives(dice);
+        for (int i = 0; i < 8; i++) CheckIncarnations(dice);
     }
 
     /// <summary>The buffer is reused, so it has old bytes. It is kept while it is large enough and does not exceed the retained size.</summary>
@@ -105,17 +105,17 @@ internal static class FormatProperty
     }
 
     /// <summary>The later of two votes wins, and so does the most severe recovery reason.</summary>
-    private static void Lives(TestDice dice)
+    private static void CheckIncarnations(TestDice dice)
     {
         HardState one = new(dice.Below(3), new NodeId((uint)dice.Below(3))), other = new(dice.Below(3), new NodeId((uint)dice.Below(3)));
         Holds(one.IsOlderThan(other) == (2 * one.Term) + Math.Sign((int)one.VotedFor.Value) < (2 * other.Term) + Math.Sign((int)other.VotedFor.Value));
 
-        var life = new LogIncarnation(dice.Below(3), (RecoveryReason)dice.Below(4));
+        var incarnation = new LogIncarnation(dice.Below(3), (RecoveryReason)dice.Below(4));
         var options = new WriteAheadLogOptions { BootId = dice.Between(1, 2), AcknowledgesUnsynced = dice.Chance(0.5) };
         (bool isCorrupted, bool hasFailed) = (dice.Chance(0.3), dice.Chance(0.5));
-        bool isCacheKept = life.BootId == options.BootId && !hasFailed;
-        RecoveryReason cause = isCorrupted ? RecoveryReason.Damaged : life.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
-        Holds(life.Next(options, isCorrupted, hasFailed).Recovery == (cause > life.Recovery ? cause : life.Recovery));
+        bool isCacheKept = incarnation.BootId == options.BootId && !hasFailed;
+        RecoveryReason cause = isCorrupted ? RecoveryReason.Damaged : incarnation.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
+        Holds(incarnation.Next(options, isCorrupted, hasFailed).Recovery == (cause > incarnation.Recovery ? cause : incarnation.Recovery));
     }
 
     private static void Holds(bool condition, [CallerArgumentExpression(nameof(condition))] string text = "", [CallerMemberName] string part = "")

@@ -21,8 +21,8 @@ internal static class LogBytes
         Put(bytes, 44, 4, header.PreviousChecksum);
         Put(bytes, 48, 8, header.PreviousEnd);
         Put(bytes, 56, 4, (header.IsRecycled ? 1 : 0) + (header.GuessedAt != 0 ? 2 : 0));
-        Put(bytes, 60, 1, (long)header.Life.Recovery);
-        Put(bytes, 64, 8, header.Life.BootId);
+        Put(bytes, 60, 1, (long)header.Incarnation.Recovery);
+        Put(bytes, 64, 8, header.Incarnation.BootId);
         Put(bytes, 72, 8, (long)header.Owner.Value);
         Put(bytes, 80, 8, header.GuessedAt);
         return Seal(bytes, address: 0);

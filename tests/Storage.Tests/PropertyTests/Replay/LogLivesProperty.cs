@@ -15,9 +15,9 @@ namespace DEngine.Storage.Tests.PropertyTests.Replay;
 /// Runs a real log through several short incarnations under a <see cref="LoggingNode"/>. Between them, any header or record may become
 /// unreadable, even in the middle of a recovery, a repair or a drop.
 /// </summary>
-internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
+internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
 {
-    private const int Histories = 2, Lives = 7;
+    private const int Histories = 2, IncarnationCount = 7;
 
     private readonly LoggingNode _node = new(dice, new byte[dice.OneOf(0, 400, 900, 900)]);
     private readonly WriteAheadLogOptions _options = new()
@@ -40,7 +40,7 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
         for (int i = 0; i < Histories; i++)
         {
             using var disk = new SimulatedDisk();
-            new LogLivesProperty(dice, disk).Run();
+            new LogIncarnationsProperty(dice, disk).Run();
         }
     }
 
@@ -48,11 +48,11 @@ internal sealed class LogLivesProperty(TestDice dice, SimulatedDisk disk)
     {
         try
         {
-            for (int life = 0; life < Lives; life++)
+            for (int incarnation = 0; incarnation < IncarnationCount; incarnation++)
             {
                 using var log = new WriteAheadLog(disk, _options);
                 Start(log);
-                int steps = life == 0 ? dice.Between(3, 12) : life == Lives - 1 ? 0 : dice.OneOf(0, 1, 2, 4, 8);
+                int steps = incarnation == 0 ? dice.Between(3, 12) : incarnation == IncarnationCount - 1 ? 0 : dice.OneOf(0, 1, 2, 4, 8);
                 while (steps > 0 && Step(log)) steps--;
             }
         }

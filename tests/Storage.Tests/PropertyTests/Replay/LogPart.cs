@@ -10,8 +10,8 @@ namespace DEngine.Storage.Tests.PropertyTests.Replay;
 /// <param name="Next">The next index, as a header would record it.</param>
 /// <param name="RestsBefore">The index before which entries have been dropped for a snapshot.</param>
 /// <param name="Vote">Term and vote.</param>
-/// <param name="Life">The node's boot ID and recovery reason.</param>
-internal sealed record WriterState(Entry[] Entries, long Next, long RestsBefore, HardState Vote, LogIncarnation Life);
+/// <param name="Incarnation">The node's boot ID and recovery reason.</param>
+internal sealed record WriterState(Entry[] Entries, long Next, long RestsBefore, HardState Vote, LogIncarnation Incarnation);
 
 /// <summary>A header or a record of a generated log, both as it was written and as it is on the disk.</summary>
 internal sealed class LogPart(long address, byte[] written, WriterState after)

@@ -65,7 +65,7 @@ internal sealed class PlainSparseLog
         _isFillOpen = false;
     }
 
-    public void BeginLife(long first) => _current = IsSeen ? (first, first + Sound(first).Length - 1) : (long.MaxValue, 0);
+    public void BeginIncarnation(long first) => _current = IsSeen ? (first, first + Sound(first).Length - 1) : (long.MaxValue, 0);
 
     public void Drop(long before) => Remove(index => index < before);
 

@@ -31,7 +31,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         if (isReadAgain) CheckStartup(start);
         if (isReadAgain && rejection is not null) return;
         if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
-        bool mayLackNote = expected.Corruptions.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
+        bool mayLackNote = expected.Corruptions.Count > 0 || expected.Incarnation.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;
         if (due is null ? rejection is not null : rejection?.Contains(due, StringComparison.Ordinal) != true)
@@ -65,7 +65,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         Same(replay.IsTailLost, expected.IsTailLost);
         Same(replay.HardState, expected.Vote);
         Same(replay.IsHardStateCertain, expected.IsVoteCertain);
-        Same(replay.Life, expected.Life);
+        Same(replay.Incarnation, expected.Incarnation);
         Same(replay.FirstNeeded, expected.FirstNeeded);
         if (replay.End.Offset == LogBytes.SectorBytes) Same(replay.SyncedThrough, replay.End);
         else Same(replay.SyncedThrough.Packed, expected.Believed.LastOrDefault()?.SyncedThrough ?? 0);
@@ -100,7 +100,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         foreach ((SegmentHeader header, LogPart part) in replay.Headers.Zip(expected.Rebuilt))
         {
             (WriterState state, long previousEnd) = (part.After, BitConverter.ToInt64(part.Written, 48));
-            Same(header, new SegmentHeader(part.Sequence, state.Next, state.Vote, part.Previous, previousEnd, state.Life, IsRecycled: true));
+            Same(header, new SegmentHeader(part.Sequence, state.Next, state.Vote, part.Previous, previousEnd, state.Incarnation, IsRecycled: true));
         }
     }
 
@@ -146,6 +146,6 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         // A log that restarts without a snapshot depends on none, and need not report that before its first entry.
         bool beginsAnew = expected.Believed is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
         if (!beginsAnew) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
-        if (found.Life.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);
+        if (found.Incarnation.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);
     }
 }

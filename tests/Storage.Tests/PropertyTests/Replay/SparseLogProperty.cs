@@ -67,7 +67,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 Do("end of fills", 0, log.EndFill, _plain.EndFill);
                 break;
             case 19:
-                Do("life", _first, () => log.BeginIncarnation(_first), () => _plain.BeginLife(_first));
+                Do("life", _first, () => log.BeginIncarnation(_first), () => _plain.BeginIncarnation(_first));
                 break;
             case 20:
                 Do("drop", _first = any, () => log.Drop(any), () => _plain.Drop(any));

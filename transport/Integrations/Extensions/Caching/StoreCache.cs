@@ -56,8 +56,8 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
 
         // An entry that would outlast the longest possible lease is permanent. HybridCache asks for centuries when it invalidates a tag.
         bool slides = options.SlidingExpiration < absolute && options.SlidingExpiration <= LeaseMax;
-        TimeSpan life = slides ? options.SlidingExpiration!.Value : absolute;
-        var expiry = new PutOptions { TimeToLive = life > LeaseMax ? null : life < LeaseMin ? LeaseMin : life };
+        TimeSpan lifetime = slides ? options.SlidingExpiration!.Value : absolute;
+        var expiry = new PutOptions { TimeToLive = lifetime > LeaseMax ? null : lifetime < LeaseMin ? LeaseMin : lifetime };
         var record = new CacheRecord(slides, absolute > LeaseMax ? long.MaxValue : now.UtcTicks + absolute.Ticks, value);
         await WriteAsync(store.PutAsync(KeyOf(key), record.Encode(), expiry, token).WaitIf(blocks), token).ConfigureAwait(false);
     }

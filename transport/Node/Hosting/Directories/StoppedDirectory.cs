@@ -118,7 +118,7 @@ internal static class StoppedDirectory
         IDisk copy, RealDisk fasterFiles, DirectoryPages? pages, PasswordHash? rootPassword, LostValueException? earlierFailure = null, Salvage? salvage = null) =>
         new(copy, MachineBoot.Id)
         {
-            OtherLog = FasterLogStorage.IsIn(copy) ? (life, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
+            OtherLog = FasterLogStorage.IsIn(copy) ? (incarnation, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = incarnation, KeepEntry = keep }) : null,
             OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
             RootPassword = rootPassword,
             HasMachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,

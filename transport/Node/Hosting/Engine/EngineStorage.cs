@@ -42,7 +42,7 @@ internal sealed class EngineStorage : IDisposable
     private volatile StrongBox<AuthRequirement>? _authRequirement;
     private StrongBox<AuthRequirement>? _persistedAuthRequirement;
 
-    private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
+    private EngineStorage(IDisk disk, DirectoryLife incarnation, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
         _disk = disk;
         IDeferredWrites[] deferring = [.. machines.All.Select(static hosted => hosted.Machine).OfType<IDeferredWrites>()];
@@ -54,7 +54,7 @@ internal sealed class EngineStorage : IDisposable
             OnLoading = (done, total) => services.Progress?.Report(StartStage.ReadsPages, done, total),
         };
         IStateMachine? store = MakeStore(options, memory, _pages);
-        Incarnation = life;
+        Incarnation = incarnation;
         Log = log;
         Snapshots = new PagedSnapshots(new SnapshotFiles(disk), _pages, store as PagedStore);
         Description = description;
@@ -205,7 +205,7 @@ internal sealed class EngineStorage : IDisposable
     /// Checks the directory's identity and begins a new incarnation, before anything in the directory is used (Z8). A directory of release 0.1.0-preview is
     /// migrated first.
     /// </summary>
-    private static DirectoryLife BeginLife(IDisk disk, DEngineOptions options, string directory, EngineServices services)
+    private static DirectoryLife BeginIncarnation(IDisk disk, DEngineOptions options, string directory, EngineServices services)
     {
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));
         try
@@ -277,7 +277,7 @@ internal sealed class EngineStorage : IDisposable
     {
         var disk = new MemoryDisk();
         return new EngineStorage(
-            disk, BeginLife(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), options, services, machines);
+            disk, BeginIncarnation(disk, options, directory, services), new MemoryLog(), Describe(options, "log in memory"), options, services, machines);
     }
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
@@ -300,19 +300,19 @@ internal sealed class EngineStorage : IDisposable
             bool isFaster = options.Storage.Log == LogStorageKind.Faster;
             if (isFaster && WriteAheadLog.IsIn(disk)) throw OtherKind(disk, "a write-ahead log", "wal", "faster");
             if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
-            DirectoryLife life = BeginLife(disk, options, directory, services);
+            DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
             ILogStorage log = isFaster
-                ? new FasterLogStorage(disk, new FasterLogOptions { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog })
+                ? new FasterLogStorage(disk, new FasterLogOptions { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog })
                 : new WriteAheadLog(disk, EngineSettings.ToLog(options, services.MachineRun) with
                 {
                     SegmentBytesOnLowDisk = machines.All.Any(static hosted => hosted.Machine is IDeferredWrites) ? 1 << 20 : 0,
-                    Owner = life.Directory,
-                    Life = life.Incarnation.Starts,
-                    LifeKnown = life.InLog,
-                    MachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, life.Directory),
+                    Owner = incarnation.Directory,
+                    Life = incarnation.Incarnation.Starts,
+                    LifeKnown = incarnation.InLog,
+                    MachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, incarnation.Directory),
                 });
             string description = $"{(isFaster ? "log on FASTER" : "log")} in {disk.DirectoryPath}";
-            return new EngineStorage(disk, life, log, Describe(options, description), options, services, machines);
+            return new EngineStorage(disk, incarnation, log, Describe(options, description), options, services, machines);
         }
         catch
         {
@@ -331,11 +331,11 @@ internal sealed class EngineStorage : IDisposable
                 + "member.");
         }
 
-        DirectoryLife life = BeginLife(disk, options, directory, services);
-        ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = life })
+        DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
+        ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = incarnation })
             ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
         string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
-        return new EngineStorage(disk, life, new CustomLogGuard(own, disk), Describe(options, description), options, services, machines);
+        return new EngineStorage(disk, incarnation, new CustomLogGuard(own, disk), Describe(options, description), options, services, machines);
     }
 
     /// <summary>

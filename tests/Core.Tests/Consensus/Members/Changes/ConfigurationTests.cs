@@ -62,10 +62,10 @@ public sealed class ConfigurationTests
     [InlineData("2", 102, 3, true)]
     [InlineData("2", 102, 2, false)]
     [InlineData("2", 999, 3, false)]
-    public void A_member_learns_its_first_directory_and_later_incarnations_of_that_directory(string text, ulong directory, uint life, bool isNews)
+    public void A_member_learns_its_first_directory_and_later_incarnations_of_that_directory(string text, ulong directory, uint incarnation, bool isNews)
     {
         Member member = Parse(text).Members[0];
-        var said = new DirectoryStamp(new NodeIdentity(directory), Life(life), Formed);
+        var said = new DirectoryStamp(new NodeIdentity(directory), IncarnationOf(incarnation), Formed);
         Assert.Equal(isNews ? member with { Identity = said.Directory, Incarnation = said.Incarnation } : member, member.WithStamp(said));
     }
 

@@ -142,11 +142,11 @@ public sealed class LeaderChangeTests
     [InlineData(3)]
     public void A_leader_logs_the_new_incarnation_of_any_member_once_when_it_may_change_the_membership(uint id)
     {
-        var n1 = new ScriptedRaft("1 2 3", directory: StampOf(1, life: id == 1 ? 3u : 2u));
-        n1.Stamps[id] = StampOf(id, life: 3);
+        var n1 = new ScriptedRaft("1 2 3", directory: StampOf(1, incarnation: id == 1 ? 3u : 2u));
+        n1.Stamps[id] = StampOf(id, incarnation: 3);
         Assert.Equal(1, n1.Elect().Raft.Log.LastIndex);
         n1.Acknowledge(2, 3);
-        Assert.Equal((2, 2, Life(3)), (n1.Raft.Log.LastIndex, n1.Raft.CommitIndex, n1.Raft.Membership.FindOrDefault(new NodeId(id)).Incarnation));
+        Assert.Equal((2, 2, IncarnationOf(3)), (n1.Raft.Log.LastIndex, n1.Raft.CommitIndex, n1.Raft.Membership.FindOrDefault(new NodeId(id)).Incarnation));
     }
 
     [Fact]

@@ -18,12 +18,12 @@ internal static class Roster
 
     public static NodeIdentity DirectoryOf(uint id) => new(100 + id);
 
-    public static Incarnation Life(uint starts) => new(starts, starts, starts == 0 ? FeatureLevel.None : FeatureLevel.Newest);
+    public static Incarnation IncarnationOf(uint starts) => new(starts, starts, starts == 0 ? FeatureLevel.None : FeatureLevel.Newest);
 
-    public static DirectoryStamp StampOf(uint id, uint life = 2) => new(DirectoryOf(id), Life(life), Formed, ProtectsMs: 1000);
+    public static DirectoryStamp StampOf(uint id, uint incarnation = 2) => new(DirectoryOf(id), IncarnationOf(incarnation), Formed, ProtectsMs: 1000);
 
     /// <summary>The stamp of a node that has lost its directory.</summary>
-    public static DirectoryStamp Wiped => new(OtherDirectory, Life(1), HistoryId.None, ProtectsMs: 1000);
+    public static DirectoryStamp Wiped => new(OtherDirectory, IncarnationOf(1), HistoryId.None, ProtectsMs: 1000);
 
     /// <summary>
     /// Parses a membership such as <c>1 2 3w 4lp</c>. The suffixes after a node's digit are <c>l</c> learner, <c>+</c> joining, <c>-</c> leaving,
@@ -56,6 +56,6 @@ internal static class Roster
         MemberAttributes attributes = (Has('w') ? MemberAttributes.Witness : default) | (Has('p') ? MemberAttributes.Promotable : default)
             | (Has('r') ? MemberAttributes.ReadOnly : default);
         NodeIdentity directory = Has('?') ? NodeIdentity.None : Has('x') ? OtherDirectory : DirectoryOf(id);
-        return new Member(new NodeId(id), role, directory, Life(Has('?') ? 0u : 2u), attributes, Has('a') ? null : $"n{id}:1");
+        return new Member(new NodeId(id), role, directory, IncarnationOf(Has('?') ? 0u : 2u), attributes, Has('a') ? null : $"n{id}:1");
     }
 }

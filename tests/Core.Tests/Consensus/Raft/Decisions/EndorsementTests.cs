@@ -75,7 +75,7 @@ public sealed class EndorsementTests
     {
         ScriptedRaft follower = Following(Named);
         Assert.Equal(new Endorsement(2, DirectoryOf(1)), WordOf(follower));
-        follower.Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstLife with { Starts = 2 }, Formed));
+        follower.Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation with { Starts = 2 }, Formed));
         Assert.Null(WordOf(follower));
     }
 
@@ -87,7 +87,7 @@ public sealed class EndorsementTests
     }
 
     private static ScriptedRaft Following(RaftSetup setup) =>
-        Start(setup).Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstLife, Formed) { TakesEndorsements = true }).HearLeader();
+        Start(setup).Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).HearLeader();
 
     private static Endorsement? WordOf(ScriptedRaft follower) => follower.Raft.NewReadRequest(9, ReadConsistency.Linearizable).Endorsement;
 

@@ -28,7 +28,7 @@ internal sealed class ScriptedRaft : INetwork
     public static readonly NodeId N4 = new(4);
     public static readonly TimeSpan OneTick = TimeSpan.FromTicks(1);
     public static readonly HistoryId Formed = new(0, 7, 7);
-    public static readonly Incarnation FirstLife = new(1, 1, FeatureLevel.First);
+    public static readonly Incarnation FirstIncarnation = new(1, 1, FeatureLevel.First);
 
     private readonly MessageDecoder _decoder = new();
     private List<Letter> _letters = [];
@@ -41,7 +41,7 @@ internal sealed class ScriptedRaft : INetwork
         var log = new RaftLog(start: snapshot.Last);
         foreach (Entry entry in entries[setup.Compacted..]) log.Append(entry.Kind == EntryKind.Command ? entry with { Kind = setup.Kind } : entry);
         ulong directory = setup.Directory ?? (setup.AreNamed ? DirectoryOf(1).Value : 0);
-        var stamp = new DirectoryStamp(new NodeIdentity(directory), FirstLife with { Starts = setup.Starts }, HistoryId.None, ProtectsMs: setup.ProtectedMs);
+        var stamp = new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation with { Starts = setup.Starts }, HistoryId.None, ProtectsMs: setup.ProtectedMs);
         Raft = new RaftNode(
             N1, MembersOf(setup.Members, setup.AreNamed, setup.IsInitial), setup.Options, new HardState(setup.Term, new NodeId(setup.VotedFor)), log,
             new DeterministicRandom(1), Now, snapshot, setup.Snapshots, setup.Recovery, stamp, setup.Listed is null ? null : MembersOf(setup.Listed),
@@ -98,7 +98,7 @@ internal sealed class ScriptedRaft : INetwork
         string[] words = members.Split(' ');
         IEnumerable<Core.Members.Member> listed = words.Where(word => word[0] != 'x').Select(word => new Core.Members.Member(
             IdOf(word), word[0] == '(' ? MembershipRole.Learner : MembershipRole.Voter, areNamed ? DirectoryOf(IdOf(word).Value) : default,
-            areNamed ? FirstLife : default, word.Contains('w') ? MemberAttributes.Witness : MemberAttributes.None));
+            areNamed ? FirstIncarnation : default, word.Contains('w') ? MemberAttributes.Witness : MemberAttributes.None));
         return new Membership(listed, isInitial, areNamed ? Formed : default, removed: words.Where(word => word[0] == 'x').Select(IdOf));
     }
 
