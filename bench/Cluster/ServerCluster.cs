@@ -4,7 +4,7 @@ namespace DEngine.Bench.Cluster;
 internal sealed class ServerCluster : IDisposable
 {
     private const int Nodes = 3;
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StartupTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-bench-");
     private readonly List<ServerProcess> _servers = [];
@@ -90,20 +90,20 @@ internal sealed class ServerCluster : IDisposable
     private async Task PutLeaderFirstAsync(CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(StartPatience);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(StartupTimeout);
         while (true)
         {
             foreach (ServerProcess server in _servers)
             {
                 server.ThrowIfEnded();
-                if (!await LeadsAsync(http, server.Endpoint, patience.Token)) continue;
+                if (!await LeadsAsync(http, server.Endpoint, timeoutSource.Token)) continue;
                 _servers.Remove(server);
                 _servers.Insert(0, server);
                 return;
             }
 
-            await Task.Delay(100, patience.Token);
+            await Task.Delay(100, timeoutSource.Token);
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
 {
     private const int Writers = 100;
     private const int Connections = 6;
-    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromMinutes(1);
 
     public async Task RunAsync(string executable, CancellationToken cancellationToken)
     {
@@ -54,7 +54,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
     /// <summary>Resumes the follower and waits for it to catch up. Returns how many entries it had missed.</summary>
     private static async Task<long> CatchUpAsync(ServerCluster cluster, double ratio, CancellationToken cancellationToken)
     {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = CatchUpPatience };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = CatchUpTimeout };
         long committed = await IndexAsync(http, cluster.Endpoints[0], "commit_index", cancellationToken);
         long begun = Stopwatch.GetTimestamp();
         cluster.LastFollower.Continue();
@@ -62,7 +62,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         long applied = first;
         while (applied < committed)
         {
-            if (Stopwatch.GetElapsedTime(begun) > CatchUpPatience) throw new IOException($"The follower has applied {applied} of {committed} entries after a minute.");
+            if (Stopwatch.GetElapsedTime(begun) > CatchUpTimeout) throw new IOException($"The follower has applied {applied} of {committed} entries after a minute.");
             await Task.Delay(10, cancellationToken);
             applied = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellationToken);
         }

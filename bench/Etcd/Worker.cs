@@ -24,7 +24,7 @@ internal static class Worker
     public const string Command = "etcd-worker";
 
     /// <summary>The timeout for a response.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Starts a worker. Without a configuration file, the worker has no engine.</summary>
     public static ServerProcess Start(Build build, string? configPath, string endpoint, bool hasShop = false) =>
@@ -52,13 +52,13 @@ internal static class Worker
     {
         try
         {
-            string reply = await worker.AskAsync(JsonSerializer.Serialize(request), cancellationToken).WaitAsync(Patience, cancellationToken);
+            string reply = await worker.AskAsync(JsonSerializer.Serialize(request), cancellationToken).WaitAsync(ResponseTimeout, cancellationToken);
             return JsonSerializer.Deserialize<WorkerReply>(reply)!;
         }
         catch (TimeoutException)
         {
             throw new TimeoutException(
-                $"The process of {worker.Endpoint} did not respond in {Patience.TotalSeconds:0} s ({request.Load?.Case.Name ?? "no load"}).");
+                $"The process of {worker.Endpoint} did not respond in {ResponseTimeout.TotalSeconds:0} s ({request.Load?.Case.Name ?? "no load"}).");
         }
     }
 

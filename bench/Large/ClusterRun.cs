@@ -8,7 +8,7 @@ internal sealed class ClusterRun : IDisposable
 {
     private const int Nodes = 3, Leader = 0, Away = 1, Replaced = 2;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20), Undisturbed = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(20), Undisturbed = TimeSpan.FromSeconds(5);
 
     private readonly LargeOptions _options;
     private readonly DirectoryInfo _data;
@@ -26,7 +26,7 @@ internal sealed class ClusterRun : IDisposable
     {
         _options = options;
         _data = data;
-        _group = new NodeGroup(options.Server, data, Nodes) { Patience = Patience };
+        _group = new NodeGroup(options.Server, data, Nodes) { StartupTimeout = WaitTimeout };
         _ledger = WrittenKeys.OfLargeValues(options.DataMb);
         _client = new LargeStoreClient(_group.Endpoints[Leader]);
         _load = new PacedLoad(_client, _ledger, options.PutsPerSecond);
@@ -144,7 +144,7 @@ internal sealed class ClusterRun : IDisposable
 
     private async Task RestoreAsync(WrittenKeys saved, CancellationToken cancellationToken)
     {
-        using var group = new NodeGroup(_options.Server, _data, 1) { Patience = Patience };
+        using var group = new NodeGroup(_options.Server, _data, 1) { StartupTimeout = WaitTimeout };
         using var restored = new OperatedCluster(_options.Server, group, _steps, "restored node");
         if (await Failures.OfAsync(group, StepsAsync, cancellationToken) is { } failure) Fail(failure);
 

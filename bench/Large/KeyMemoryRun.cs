@@ -23,7 +23,7 @@ internal static class KeyMemoryRun
     public static async Task RunAsync(Product product, int keys, DirectoryInfo data, NodeFigures figures, CancellationToken cancellationToken)
     {
         Console.WriteLine($"{figures.Name}: filling a new node with {keys:N0} keys with values of {Records.SmallValueBytes} bytes");
-        using var group = new NodeGroup(product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
+        using var group = new NodeGroup(product, data, 1) { StartupTimeout = TimeSpan.FromMinutes(10) };
         var ledger = WrittenKeys.OfKeys(keys, Records.SmallValueBytes);
         if (await Failures.OfAsync(group, MeasureAsync, cancellationToken) is { } failure)
             figures.Failures.Add($"the run with small values ended at {ledger.StoredKeys:N0} keys. {failure}");

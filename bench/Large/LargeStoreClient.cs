@@ -13,7 +13,7 @@ namespace DEngine.Bench.Large;
 /// </summary>
 internal sealed class LargeStoreClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMilliseconds(20);
 
     private readonly GrpcChannel _channel;
     private readonly KV.KVClient _store;
@@ -98,9 +98,9 @@ internal sealed class LargeStoreClient : IDisposable
         {
             try
             {
-                return await call(new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: cancellationToken));
+                return await call(new CallOptions(deadline: DateTime.UtcNow + RetryTimeout, cancellationToken: cancellationToken));
             }
-            catch (RpcException error) when (error.Status.Detail == "etcdserver: too many requests" && Stopwatch.GetElapsedTime(begun) < Patience)
+            catch (RpcException error) when (error.Status.Detail == "etcdserver: too many requests" && Stopwatch.GetElapsedTime(begun) < RetryTimeout)
             {
                 // The error is recognized by its text, because a full store has the same status code.
                 Interlocked.Increment(ref _retries);

@@ -15,7 +15,7 @@ internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, St
     private readonly HashSet<ServerProcess> _watched = [];
 
     /// <summary>The options for a command that is sent to the leader. The default timeout is too short for gigabytes.</summary>
-    public string[] AtLeader => ["--endpoints", group.Endpoints[0], "--timeout", $"{group.Patience.TotalSeconds}"];
+    public string[] AtLeader => ["--endpoints", group.Endpoints[0], "--timeout", $"{group.StartupTimeout.TotalSeconds}"];
 
     public string DataOf(int node) => Path.Combine(group.Root, "db", $"{node + 1}");
 

@@ -22,7 +22,7 @@ internal sealed class SingleNodeRun : IDisposable
     public SingleNodeRun(NodeFigures figures, int dataMb, DirectoryInfo data)
     {
         _figures = figures;
-        _group = new NodeGroup(figures.Product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
+        _group = new NodeGroup(figures.Product, data, 1) { StartupTimeout = TimeSpan.FromMinutes(10) };
         _ledger = WrittenKeys.OfLargeValues(dataMb);
         _disk = PeakMeter.OfDisk(_group.Root);
         _client = new LargeStoreClient(_group.Endpoints[0]);

@@ -17,7 +17,7 @@ internal sealed class LibraryCluster : IDisposable
     /// <summary>The nodes are idle if together they use less than this share of one core during <see cref="PollInterval"/>.</summary>
     private const double IdleShare = 0.1;
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(40), SettleMax = TimeSpan.FromSeconds(10), Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(40), SettleMax = TimeSpan.FromSeconds(10), WaitTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _directory;
     private readonly List<ServerProcess> _processes = [];
@@ -65,14 +65,14 @@ internal sealed class LibraryCluster : IDisposable
 
     public async Task LeadAtFirstAsync(CancellationToken cancellationToken)
     {
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Patience; await Task.Delay(PollInterval, cancellationToken))
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < WaitTimeout; await Task.Delay(PollInterval, cancellationToken))
         {
             int leader = Array.FindIndex(await GetStatusAsync(cancellationToken), status => status.IsLeader);
             if (leader == 0) return;
             if (leader > 0) await AskAsync(leader, new NodeRequest(HandOver: true), cancellationToken);
         }
 
-        throw new TimeoutException($"The first node of {System.Title()} did not become the leader in {Patience.TotalSeconds:0} s.");
+        throw new TimeoutException($"The first node of {System.Title()} did not become the leader in {WaitTimeout.TotalSeconds:0} s.");
     }
 
     /// <summary>Runs a load, and returns as soon as its last command is acknowledged.</summary>
@@ -123,7 +123,7 @@ internal sealed class LibraryCluster : IDisposable
             await Task.Delay(PollInterval, cancellationToken);
             counts = [.. (await GetStatusAsync(cancellationToken)).Select(status => status.Applied)];
         }
-        while (counts.Min() < _acknowledged && clock.Elapsed < Patience);
+        while (counts.Min() < _acknowledged && clock.Elapsed < WaitTimeout);
 
         if (counts.Any(count => count != _acknowledged))
             throw new InvalidDataException($"{System.Title()} acknowledged {_acknowledged} commands, but its replicas applied {string.Join(", ", counts)}.");
@@ -155,13 +155,13 @@ internal sealed class LibraryCluster : IDisposable
         string request = JsonSerializer.Serialize(nodeRequest);
         try
         {
-            return JsonSerializer.Deserialize<NodeReply>(await _processes[node].AskAsync(request, cancellationToken).WaitAsync(Patience, cancellationToken))!;
+            return JsonSerializer.Deserialize<NodeReply>(await _processes[node].AskAsync(request, cancellationToken).WaitAsync(WaitTimeout, cancellationToken))!;
         }
         catch (TimeoutException)
         {
             // If another node has ended, that is the better explanation.
             foreach (ServerProcess process in _processes) process.ThrowIfEnded();
-            throw new TimeoutException($"The process of {_processes[node].Endpoint} did not respond in {Patience.TotalSeconds:0} s to {request}.");
+            throw new TimeoutException($"The process of {_processes[node].Endpoint} did not respond in {WaitTimeout.TotalSeconds:0} s to {request}.");
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
 {
     public static readonly int[] Nodes = [1, 2, 3];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10), Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(10), Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly int[] _ports = FreePorts.Take(6);
     private readonly Dictionary<int, (Process Process, PeakMeter Memory)> _running = [];
@@ -84,7 +84,7 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
                 if (process.HasExited) throw new IOException($"Node {node} exited:\n{string.Join('\n', LogOf(node).Split('\n').TakeLast(20))}");
             }
 
-            if (Stopwatch.GetElapsedTime(began) > Patience) throw new IOException($"The cluster has made no progress for {Patience.TotalMinutes} minutes.");
+            if (Stopwatch.GetElapsedTime(began) > WaitTimeout) throw new IOException($"The cluster has made no progress for {WaitTimeout.TotalMinutes} minutes.");
         }
     }
 

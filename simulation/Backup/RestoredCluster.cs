@@ -140,8 +140,8 @@ internal sealed class RestoredCluster
     {
         SimulatedNode[] voters = _world.Nodes[..VoterCount].ToArray();
         bool HaveApplied(long index) => voters.All(voter => voter.Node?.AppliedIndex > index) && _world.LeaderOr(-1) >= 0;
-        TimeSpan patience = _plan.Node.Raft.ElectionTimeoutMax * 100;
-        if (!_world.RunUntil(_world.Queue.Now + patience, () => HaveApplied(_backup.Last.Index)))
+        TimeSpan timeout = _plan.Node.Raft.ElectionTimeoutMax * 100;
+        if (!_world.RunUntil(_world.Queue.Now + timeout, () => HaveApplied(_backup.Last.Index)))
             throw new ViolationException($"BAK the restored nodes form no cluster: {Phases.Describe(_world)}");
         Propose();
     }

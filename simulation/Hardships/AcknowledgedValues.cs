@@ -31,7 +31,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     /// <summary>Whether the last put was rejected for lack of space.</summary>
     public bool WasRejectedForSpace { get; private set; }
 
-    private TimeSpan Patience => plan.Node.Raft.ElectionTimeoutMax * 2;
+    private TimeSpan Timeout => plan.Node.Raft.ElectionTimeoutMax * 2;
 
     /// <summary>Writes a new key. Returns false if the write was not acknowledged.</summary>
     public bool Put()
@@ -95,7 +95,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     private ClientOperation Carry(OperationStep step)
     {
         SimulatedClient client = world.Clients[step.Client];
-        client.Begin(step with { Patience = Patience });
+        client.Begin(step with { Timeout = Timeout });
         world.RunUntil(TimeSpan.MaxValue, () => !client.IsBusy);
         return client.Latest!;
     }

@@ -48,7 +48,7 @@ internal sealed class LastingFaultRun
     private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMax;
 
     /// <summary>The time allowed for the operator's steps, and for reading and sending the state several times.</summary>
-    private TimeSpan Patience => (Timeout * 100) + TransferTime;
+    private TimeSpan RecoveryTimeout => (Timeout * 100) + TransferTime;
 
     private TimeSpan TransferTime => (_plan.Disk.ReadLatency * (10 * _values.Count))
         + (_plan.Network.BytesPerSecond is > 0 and var width ? TimeSpan.FromSeconds(3.0 * _values.Bytes / width) : TimeSpan.Zero);
@@ -56,7 +56,7 @@ internal sealed class LastingFaultRun
     public Ending Run()
     {
         foreach (SimulatedClient client in _world.Clients) client.SetGoal(0);
-        _world.RunUntil(_world.Queue.Now + Patience, IsWhole);
+        _world.RunUntil(_world.Queue.Now + RecoveryTimeout, IsWhole);
 
         // A member that goes down early falls behind the leader's log. One that goes down late may interrupt a transfer or a repair.
         _isDownDue = Has(LastingFault.MemberDown);
@@ -176,11 +176,11 @@ internal sealed class LastingFaultRun
     /// </summary>
     private bool ServesAgain(QuorumProgressChecker progress, int putsOwed)
     {
-        for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
+        for (TimeSpan end = _world.Queue.Now + RecoveryTimeout; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
             // Each fault may restart a transfer, so the deadline is measured from the last fault.
             bool isCalm = DisarmIfCalm();
-            if (!isCalm) end = _world.Queue.Now + Patience;
+            if (!isCalm) end = _world.Queue.Now + RecoveryTimeout;
             bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole) && isCalm;
 
             // The other fault may be over before the member has gone down.

@@ -66,17 +66,17 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
     /// </summary>
     private AdminRequestStep GenerateAdminRequest(int asked, ref DeterministicRandom random)
     {
-        TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
+        TimeSpan timeout = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
         if (random.Chance(0.7) && Generate(world.LeaderOr(asked), ref random) is { Changes: var changes })
         {
-            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], patience);
+            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], timeout);
             MemberChange[] ordered = [.. changes.Select(c => c.Target == MembershipTarget.Voter ? c : c with { Target = MembershipTarget.Removed })];
-            return new AdminRequestStep(asked, AdminRequestVerb.Change, ordered, patience);
+            return new AdminRequestStep(asked, AdminRequestVerb.Change, ordered, timeout);
         }
 
         var verb = (AdminRequestVerb)random.Next(4);
         var about = new MemberChange((int)random.Next(world.Nodes.Length), verb == AdminRequestVerb.Change ? MembershipTarget.Voter : default);
-        return new AdminRequestStep(asked, verb, verb == AdminRequestVerb.Transfer && random.Chance(0.3) ? [] : [about], patience);
+        return new AdminRequestStep(asked, verb, verb == AdminRequestVerb.Transfer && random.Chance(0.3) ? [] : [about], timeout);
     }
 
     /// <summary>
@@ -95,8 +95,8 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
 
         // A directory that is not the node's own is wiped first.
         if (position is not { } replaced || !world.Nodes[replaced].HasOwnDirectory) return null;
-        TimeSpan patience = random.Chance(0.3) ? plan.Node.Raft.HeartbeatInterval * 4 : plan.Node.Raft.ElectionTimeoutMax * 20;
-        return new ReplaceStep(replaced, random.Between(plan.Node.Raft.HeartbeatInterval, patience));
+        TimeSpan timeout = random.Chance(0.3) ? plan.Node.Raft.HeartbeatInterval * 4 : plan.Node.Raft.ElectionTimeoutMax * 20;
+        return new ReplaceStep(replaced, random.Between(plan.Node.Raft.HeartbeatInterval, timeout));
     }
 
     private MemberChange? GenerateChange(Membership members, int asked, ref DeterministicRandom random)

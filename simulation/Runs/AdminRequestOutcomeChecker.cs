@@ -17,26 +17,26 @@ internal static class AdminRequestOutcomeChecker
     /// A failure message, or an empty string if all admin requests have ended and each spare node either has the role that its file asks for or has been
     /// removed.
     /// </returns>
-    public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
         bool CanJoin(SimulatedNode node) => IsWell(world, node) && nodes.SkipLast(plan.Spares).Any(world.TakesPart)
             && !world.Members.IsMember(node.Id) && !world.Members.WasRemoved(node.Id) && node.Node is { Raft.Membership.IsInitial: true };
         bool AwaitsVote(SimulatedNode node) => world.Members.Find(node.Id) is { Attributes: MemberAttributes.Promotable }
-            && (world.TakesPart(node) || plan.Node.Raft.StaleLearnerTimeout * 2 < patience);
+            && (world.TakesPart(node) || plan.Node.Raft.StaleLearnerTimeout * 2 < timeout);
         bool IsSettled() => !world.AdminRequests.IsAnyPending && !nodes.TakeLast(plan.Spares).Any(CanJoin) && !nodes.Any(AwaitsVote);
-        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an order, a join or a promotion does not end: {Phases.Describe(world)}";
+        return world.RunUntil(world.Queue.Now + timeout, IsSettled) ? "" : $"LIVE an order, a join or a promotion does not end: {Phases.Describe(world)}";
     }
 
     /// <summary>In a cluster with at least three healthy voters, moves a follower to a new address, and then removes the leader and adds it again.</summary>
     /// <returns>A description of the step that failed, or an empty string if all steps succeeded or the cluster is not suitable.</returns>
-    public static string FindUndone(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindUndone(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
-        bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + patience, isSo);
+        bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + timeout, isSo);
         string Undone(string what) => $"LIVE {what}, without faults: {Phases.Describe(world)}";
         bool IsDone(SimulatedNode at, MemberOrder adminRequest)
         {
-            PendingOrder pending = at.SubmitAdminRequest(adminRequest, patience);
+            PendingOrder pending = at.SubmitAdminRequest(adminRequest, timeout);
             return Until(() => pending.Result is not null) && pending.Result!.Value.Answer.Status == OrderStatus.Done;
         }
 
@@ -48,7 +48,7 @@ internal static class AdminRequestOutcomeChecker
 
         // A witness stores no users, so it accepts no admin requests while authentication is on.
         SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
-        if (AdminResponseChecker.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, without faults: {Phases.Describe(world)}";
+        if (AdminResponseChecker.FindWrong(world, leader, follower, timeout) is { } wrong) return $"OPR {wrong}, without faults: {Phases.Describe(world)}";
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
         if (!world.Members.IsVoter(follower.Id)) return Undone($"{follower.Id} has lost its vote with its old address");

@@ -21,16 +21,16 @@ internal static class AdminResponseChecker
     /// <param name="world">A cluster whose faults have ended, and whose nodes have addresses.</param>
     /// <param name="leader">The cluster's leader.</param>
     /// <param name="follower">A healthy voter, which receives the admin requests.</param>
-    /// <param name="patience">The timeout for each admin request.</param>
+    /// <param name="timeout">The timeout for each admin request.</param>
     /// <returns>A description of the request that got a wrong response, or null if all responses were correct.</returns>
-    public static string? FindWrong(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower, TimeSpan patience)
+    public static string? FindWrong(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower, TimeSpan timeout)
     {
         Membership before = world.Members;
         long term = world.HighestTerm();
         foreach ((MemberOrder adminRequest, OrderStatus expected) in AdminRequests(world, leader, follower))
         {
-            PendingOrder pending = follower.SubmitAdminRequest(adminRequest, patience);
-            world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
+            PendingOrder pending = follower.SubmitAdminRequest(adminRequest, timeout);
+            world.RunUntil(world.Queue.Now + (timeout * 2), () => pending.Result is not null);
 
             // Slow disks or links can end a term even without faults. The responses then come from a different leader.
             if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{adminRequest} has ended term {term}";
@@ -38,20 +38,20 @@ internal static class AdminResponseChecker
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{adminRequest} has changed the voters";
         }
 
-        return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), patience);
+        return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), timeout);
     }
 
     /// <summary>
     /// Checks that a node accepts only a limited number of concurrent admin requests, and rejects the next one. Returns a description of the failure, or null.
     /// </summary>
-    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder adminRequest, TimeSpan patience)
+    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder adminRequest, TimeSpan timeout)
     {
-        PendingOrder[] given = [.. Enumerable.Range(0, AdminRequestsMax + 1).Select(_ => node.SubmitAdminRequest(adminRequest, patience))];
+        PendingOrder[] given = [.. Enumerable.Range(0, AdminRequestsMax + 1).Select(_ => node.SubmitAdminRequest(adminRequest, timeout))];
 
         // The node's own join request may occupy one slot.
         if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
             return $"{node.Id} does not accept up to {AdminRequestsMax} admin requests and reject further ones";
-        bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));
+        bool isOver = world.RunUntil(world.Queue.Now + (timeout * 2), () => given.All(pending => pending.Result is not null));
         return isOver ? null : $"{node.Id} does not complete {AdminRequestsMax} admin requests";
     }
 

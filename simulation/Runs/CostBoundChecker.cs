@@ -15,8 +15,8 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 /// <param name="world">A cluster whose faults have ended.</param>
 /// <param name="plan">The plan of the run.</param>
-/// <param name="patience">How long the slowest node may take to catch up.</param>
-internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+/// <param name="waitLimit">How long the slowest node may take to catch up.</param>
+internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeSpan waitLimit)
 {
     private const int MissedEntries = 8;
 
@@ -143,7 +143,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         return Rest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
     }
 
-    private string? Rest() => IsWithin(patience, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
+    private string? Rest() => IsWithin(waitLimit, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
 
     private bool IsWithin(TimeSpan time, Func<bool> isSo) => world.RunUntil(world.Queue.Now + time, isSo);
 }

@@ -32,7 +32,7 @@ internal static class DiskSpaceChecker
     /// The smallest values remain, and keep their pages in use.
     /// </summary>
     /// <inheritdoc cref="FindWaste(SimulatedWorld, RunPlan, TimeSpan)"/>
-    public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         if (world.Clients is not [var client, ..] || plan.Pages.PageBytes == 0 || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return "";
         HashSet<string> written = [.. Enumerable.Range(0, plan.Workload.KeyCount).Select(number => WorkloadPlan.KeyOf(number))];
@@ -42,15 +42,15 @@ internal static class DiskSpaceChecker
             client.Begin(new OperationStep(client.Index, ++number, ClientFunction.Delete, record.Key));
 
         client.Begin(OperationStep.OfStore(client.Index, ++number, StoreAction.CompactAll));
-        world.RunUntil(world.Queue.Now + patience, () => !client.IsBusy && Phases.AtRest(world));
-        return FindWaste(world, plan, patience);
+        world.RunUntil(world.Queue.Now + timeout, () => !client.IsBusy && Phases.AtRest(world));
+        return FindWaste(world, plan, timeout);
     }
 
     /// <returns>A description of what persistently uses too much space, or an empty string if nothing does.</returns>
-    public static string FindWaste(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindWaste(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         long deadBytesMin = plan.Pages.ToOptions(plan.Disk, plan.TreeFill).DeadBytesMin;
-        TimeSpan end = world.Queue.Now + patience + plan.Node.Snapshots.RetryInterval;
+        TimeSpan end = world.Queue.Now + timeout + plan.Node.Snapshots.RetryInterval;
         for (TimeSpan at = world.Queue.Now; FindWaste(world, deadBytesMin) is { } waste; world.RunUntil(at += plan.Node.Raft.ElectionTimeoutMax))
         {
             if (at > end) return waste;

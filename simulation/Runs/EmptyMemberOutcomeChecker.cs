@@ -12,12 +12,12 @@ namespace DEngine.Simulation.Runs;
 internal static class EmptyMemberOutcomeChecker
 {
     /// <returns>A failure message if a member stays empty or without its vote, or an empty string otherwise.</returns>
-    public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         if (!plan.ReplacesEmpty) return "";
         bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership)
             && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
-        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an empty member is not replaced automatically: {Phases.Describe(world)}";
+        return world.RunUntil(world.Queue.Now + timeout, IsSettled) ? "" : $"LIVE an empty member is not replaced automatically: {Phases.Describe(world)}";
     }
 
     private static bool IsOwed(SimulatedWorld world, SimulatedNode node)

@@ -23,11 +23,11 @@ internal static class LeftoverChecker
     /// what is found during one counts only if it is still there afterwards.
     /// </summary>
     /// <inheritdoc cref="FindLeftovers"/>
-    public static string FindLeftoversAfterSaves(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindLeftoversAfterSaves(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         string left = FindLeftovers(world, plan);
         if (left.Length == 0 || !IsAnyNodeSaving(world)) return left;
-        world.RunUntil(world.Queue.Now + patience, () => !IsAnyNodeSaving(world) && Phases.AtRest(world) && !IsSnapshotDue(world, plan));
+        world.RunUntil(world.Queue.Now + timeout, () => !IsAnyNodeSaving(world) && Phases.AtRest(world) && !IsSnapshotDue(world, plan));
         return FindLeftovers(world, plan);
     }
 

@@ -21,10 +21,10 @@ internal static class MembershipChangeChecker
         bool isVoter = world.Members.IsVoter(member.Id);
         MembershipTarget other = isVoter ? MembershipTarget.Learner : MembershipTarget.Voter;
         MembershipTarget own = isVoter ? MembershipTarget.Voter : MembershipTarget.Learner;
-        TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 20;
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax * 20;
         foreach (MembershipTarget target in (MembershipTarget[])[other, own])
         {
-            if (!IsMade(world, member, target, patience))
+            if (!IsMade(world, member, target, timeout))
                 return $"LIVE {member.Id} should become a {target}, but does not, even without faults: {Phases.Describe(world)}";
         }
 
@@ -38,14 +38,14 @@ internal static class MembershipChangeChecker
     /// <returns>
     /// A failure message if that leader does not commit the new level. An empty string if it does, if no upgrade is proposed, or if it loses leadership.
     /// </returns>
-    public static string FindNoUpgrade(SimulatedWorld world, TimeSpan patience)
+    public static string FindNoUpgrade(SimulatedWorld world, TimeSpan timeout)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position)) return "";
         SimulatedNode leader = world.Nodes[position];
         FeatureLevel before = world.Members.Level;
         if (!world.TakesPart(leader) || !leader.Upgrade()) return "";
         bool IsOver() => !leader.IsLeader || world.Checker.CommittedMembership?.Level > before;
-        return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, even without faults: {Phases.Describe(world)}";
+        return world.RunUntil(world.Queue.Now + timeout, IsOver) ? "" : $"LIVE the feature level is not raised, even without faults: {Phases.Describe(world)}";
     }
 
     /// <summary>Returns a running node whose vote the others do not need for a quorum, or null if there is none.</summary>
@@ -83,15 +83,15 @@ internal static class MembershipChangeChecker
     /// Asks the leader for the change and returns whether it was made. The request is retried if it has no effect, because the leader may have just been
     /// elected.
     /// </summary>
-    private static bool IsMade(SimulatedWorld world, SimulatedNode member, MembershipTarget target, TimeSpan patience)
+    private static bool IsMade(SimulatedWorld world, SimulatedNode member, MembershipTarget target, TimeSpan timeout)
     {
         bool IsSo() => world.LeaderOr(-1) >= 0 && world.Members is { IsJoint: false } members && members.IsMember(member.Id)
             && members.IsVoter(member.Id) == (target == MembershipTarget.Voter);
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            if (!world.RunUntil(world.Queue.Now + patience, () => world.LeaderOr(-1) >= 0)) return false;
+            if (!world.RunUntil(world.Queue.Now + timeout, () => world.LeaderOr(-1) >= 0)) return false;
             world.ChangeMembership(world.Nodes[world.LeaderOr(-1)], [new MembershipChange(member.Id, target)]);
-            if (world.RunUntil(world.Queue.Now + patience, IsSo)) return true;
+            if (world.RunUntil(world.Queue.Now + timeout, IsSo)) return true;
         }
 
         return false;

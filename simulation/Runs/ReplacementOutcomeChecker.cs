@@ -16,12 +16,12 @@ internal static class ReplacementOutcomeChecker
     private const int Attempts = 8;
 
     /// <param name="world">A cluster whose faults have ended.</param>
-    /// <param name="patience">How long the slowest node may take to catch up, and to reach the leader.</param>
+    /// <param name="timeout">How long the slowest node may take to catch up, and to reach the leader.</param>
     /// <returns>
     /// A description of a node that is not replaced or does not count toward the quorum afterward. An empty string if the check passes or there is no suitable
     /// node.
     /// </returns>
-    public static string FindUnreplaced(SimulatedWorld world, TimeSpan patience)
+    public static string FindUnreplaced(SimulatedWorld world, TimeSpan timeout)
     {
         foreach (SimulatedNode node in world.Nodes)
         {
@@ -37,7 +37,7 @@ internal static class ReplacementOutcomeChecker
             if (2 * witnesses > others.Length || (node.IsWitness && 2 * (witnesses + 1) > others.Length + 1)) continue;
             if (!node.HasOwnDirectory) world.Empty(node);
             Membership before = world.Members;
-            ReplacementStep outcome = Ask(world, node, patience);
+            ReplacementStep outcome = Ask(world, node, timeout);
 
             // An injected wrong effect was waiting for its first command, and the node has now correctly stopped because of it.
             if (node.Aftermath == Aftermath.Down) continue;
@@ -51,34 +51,34 @@ internal static class ReplacementOutcomeChecker
             // Compare only this member, because the leader may record another node's new incarnation in the meantime.
             if (hasVote && world.Members.Find(node.Id) != before.Find(node.Id))
                 return $"LIVE {node.Id} needs no replacement, but its membership has changed from {before}: {Phases.Describe(world)}";
-            if (!hasVote && FindSilence(world, node, patience) is { Length: > 0 } silence) return silence;
+            if (!hasVote && FindSilence(world, node, timeout) is { Length: > 0 } silence) return silence;
         }
 
         return "";
     }
 
     /// <summary>Requests the replacement, and retries while the leader still receives delayed messages from the node's previous data directory.</summary>
-    private static ReplacementStep Ask(SimulatedWorld world, SimulatedNode node, TimeSpan patience)
+    private static ReplacementStep Ask(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
     {
         ReplacementStep outcome = default;
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            world.Operator.Replace(node.Position, patience);
+            world.Operator.Replace(node.Position, timeout);
             world.RunUntil(
-                world.Queue.Now + patience, () => world.Operator.OutcomeOf(node.Position).Stage != ReplacementStage.Waits || node.Aftermath == Aftermath.Down);
+                world.Queue.Now + timeout, () => world.Operator.OutcomeOf(node.Position).Stage != ReplacementStage.Waits || node.Aftermath == Aftermath.Down);
             outcome = world.Operator.OutcomeOf(node.Position);
             world.Operator.GiveUp();
 
             // The leader relies on the last message that it received from the node, which may have come from an old release.
             if (outcome.Reason is not (ReplacementReason.WrongDirectory or ReplacementReason.Outdated)) break;
-            world.RunUntil(world.Queue.Now + (patience / Attempts));
+            world.RunUntil(world.Queue.Now + (timeout / Attempts));
         }
 
         return outcome;
     }
 
     /// <summary>Isolates as many other voters as possible while leaving a quorum that includes the node, and checks that a write still commits.</summary>
-    private static string FindSilence(SimulatedWorld world, SimulatedNode node, TimeSpan patience)
+    private static string FindSilence(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
     {
         int leader = world.LeaderOr(-1);
         if (leader < 0) return "";
@@ -95,7 +95,7 @@ internal static class ReplacementOutcomeChecker
         int cut = world.Network.Cut(Shapes.Between(world.Nodes.Length, aside.Contains));
         long before = world.Checker.CommittedCount;
         world.Nodes[leader].Propose(1);
-        bool isCommitted = world.RunUntil(world.Queue.Now + patience, () => world.Checker.CommittedCount > before);
+        bool isCommitted = world.RunUntil(world.Queue.Now + timeout, () => world.Checker.CommittedCount > before);
         string found = isCommitted ? "" : $"LIVE {node.Id} has been replaced, but nothing is committed with its vote: {Phases.Describe(world)}";
         world.Network.Heal(cut);
         return found;

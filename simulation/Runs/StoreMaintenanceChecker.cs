@@ -24,7 +24,7 @@ internal static class StoreMaintenanceChecker
     private static readonly TimeSpan AwaitedAgeMax = TimeSpan.FromSeconds(10);
 
     /// <returns>A description of the lease or history that remains, or an empty string if there is none.</returns>
-    public static string FindUntended(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    public static string FindUntended(SimulatedWorld world, RunPlan plan, TimeSpan waitLimit)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         bool HaveEnded() => Newest(world.States).Leases.IsEmpty;
@@ -39,7 +39,7 @@ internal static class StoreMaintenanceChecker
         StoreBounds bounds = plan.StoreBounds;
         if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null }) bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
         bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
-        TimeSpan end = world.Queue.Now + patience + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4) + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
+        TimeSpan end = world.Queue.Now + waitLimit + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4) + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
         for (TimeSpan at = world.Queue.Now; FindExcess(world.States, bounds, awaitsAge) is { } excess; world.RunUntil(at += timeout))
         {
             if (at > end) return $"LIVE history keeps {excess}: {Phases.Describe(world)}";

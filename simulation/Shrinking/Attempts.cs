@@ -77,18 +77,18 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
     private RunResult? Run(RunPlan plan, RunOptions options)
     {
         Runs++;
-        var patience = new Patience((failure.Events * 2) + EventsSpare, FailsInSafetyPhase, isTimeUp);
+        var budget = new RunBudget((failure.Events * 2) + EventsSpare, FailsInSafetyPhase, isTimeUp);
         try
         {
-            return Simulator.Run(plan, options with { Watcher = patience });
+            return Simulator.Run(plan, options with { Watcher = budget });
         }
-        catch (Exception e) when (e is OutOfPatienceException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or IOException)
+        catch (Exception e) when (e is RunBudgetExceededException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or IOException)
         {
             return null;
         }
         finally
         {
-            Events += patience.Events;
+            Events += budget.Events;
         }
     }
 

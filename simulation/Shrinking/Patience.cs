@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Shrinking;
 /// <param name="eventsMax">The maximum number of node events in the run.</param>
 /// <param name="onlySafetyPhase">Whether to abort the run at the end of its safety phase.</param>
 /// <param name="isTimeUp">Returns whether the shrinker's total time is used up.</param>
-internal sealed class Patience(long eventsMax, bool onlySafetyPhase, Func<bool> isTimeUp) : IWorldWatcher
+internal sealed class RunBudget(long eventsMax, bool onlySafetyPhase, Func<bool> isTimeUp) : IWorldWatcher
 {
     private const int EventsBetweenLooks = 1024;
 
@@ -16,16 +16,16 @@ internal sealed class Patience(long eventsMax, bool onlySafetyPhase, Func<bool> 
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
-        if (++Events > eventsMax || (Events % EventsBetweenLooks == 0 && isTimeUp())) throw new OutOfPatienceException();
+        if (++Events > eventsMax || (Events % EventsBetweenLooks == 0 && isTimeUp())) throw new RunBudgetExceededException();
     }
 
     public void OnSettled(TimeSpan now)
     {
-        if (onlySafetyPhase) throw new OutOfPatienceException();
+        if (onlySafetyPhase) throw new RunBudgetExceededException();
     }
 }
 
 /// <summary>The exception that aborts a run that is not worth continuing.</summary>
-internal sealed class OutOfPatienceException : Exception
+internal sealed class RunBudgetExceededException : Exception
 {
 }

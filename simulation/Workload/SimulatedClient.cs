@@ -30,7 +30,7 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly OperationGenerator _operations;
     private readonly OperationTracker _book;
     private readonly SequenceNumberReuse _repeated;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _normalTimeout;
     private readonly TimeSpan _haste;
     private readonly Queue<OperationStep> _waiting = new();
     private readonly bool _ownsNative;
@@ -65,8 +65,8 @@ internal sealed class SimulatedClient : ISessionPort
         Index = index;
         DeterministicRandom random = _streams.Of(Concern.Client, index);
         _repeated = new SequenceNumberReuse(world, plan, index);
-        _patience = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
-        _haste = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _patience;
+        _normalTimeout = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
+        _haste = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _normalTimeout;
         _session = new SessionClient(plan.Node.OwnSession, this, random.NextUInt64());
         _endpoint = (int)random.Next(plan.NodeCount);
         _routing = random;
@@ -85,7 +85,7 @@ internal sealed class SimulatedClient : ISessionPort
     /// The timeout for an operation. Once the client has a goal, the timeout doubles, up to a limit, each time that the client waits without success.
     /// Otherwise, clients that give up and send new requests would keep a slow cluster with a backlog busy forever.
     /// </summary>
-    private TimeSpan Patience => _goal is null ? _haste : _patience * (1 << Math.Min(_owedInVain, 4));
+    private TimeSpan Timeout => _goal is null ? _haste : _normalTimeout * (1 << Math.Min(_owedInVain, 4));
 
     /// <summary>The number of operations that succeeded.</summary>
     public long Succeeded { get; private set; }
@@ -260,7 +260,7 @@ internal sealed class SimulatedClient : ISessionPort
         return generated.Consistency == ReadConsistency.Eventual ? generated with { Consistency = ReadConsistency.Linearizable } : generated;
     }
 
-    private TimeSpan PatienceWith(OperationStep step) => step.Patience ?? Patience;
+    private TimeSpan TimeoutFor(OperationStep step) => step.Timeout ?? Timeout;
 
     private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _generatedCount < _plan.Workload.OperationsMax;
 
@@ -296,7 +296,7 @@ internal sealed class SimulatedClient : ISessionPort
         // A shrunk scenario may contain operations of the liveness phase, and its own liveness phase must not reuse their numbers.
         if (step.Number > FirstOwed) _generatedCount = Math.Max(_generatedCount, step.Number);
         _routing = _streams.Of(Concern.Routing, Index, step.Number);
-        var operation = new ClientOperation(_book.ExecuteQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
+        var operation = new ClientOperation(_book.ExecuteQuery(step), now) { GiveUpAt = now + TimeoutFor(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;
         else if (step.FromFollower || _routing.Chance(0.3)) MoveOn();
@@ -316,7 +316,7 @@ internal sealed class SimulatedClient : ISessionPort
         {
             operation.Tries = new RequestTries(_plan.NodeCount, changes: true, first: _endpoint, deadline: operation.GiveUpAt);
             SendOperation(operation);
-            operation.GiveUpAt += PatienceWith(step);
+            operation.GiveUpAt += TimeoutFor(step);
         }
         else
         {
@@ -340,16 +340,16 @@ internal sealed class SimulatedClient : ISessionPort
         SimulatedNode asked = _world.Nodes[endpoint];
         bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true }
             && (!_world.TakesPart(asked) || (_world.LeaderOr(-1) is >= 0 and var leader && _world.Network.IsCut(leader, endpoint))));
-        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.IsResponsiveAt(now + patience)))
+        if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var timeout && !(isListed && asked.IsResponsiveAt(now + timeout)))
         {
             // The connection fails, or the node does not respond to the liveness probe, so nothing was sent.
             if (!operation.Tries.MayBegin(now)) return;
-            operation.RetryAt = now + (operation.Tries.After(TryEnd.NotSent) == TryStep.Again ? patience : patience + _plan.Node.OwnSession.RetryInterval);
+            operation.RetryAt = now + (operation.Tries.After(TryEnd.NotSent) == TryStep.Again ? timeout : timeout + _plan.Node.OwnSession.RetryInterval);
             return;
         }
 
-        TimeSpan limit = PatienceWith(operation.Step);
-        var request = new Request(Index, RequestKind.Operation) { Attempt = operation.Number, Payload = operation.Command, Patience = limit };
+        TimeSpan limit = TimeoutFor(operation.Step);
+        var request = new Request(Index, RequestKind.Operation) { Attempt = operation.Number, Payload = operation.Command, Timeout = limit };
         if (_plan.Application.HostCallPercent > 0 && !_world.IsSettled) request = AsHostCall(request, asked);
         operation.Proposal?.Record.Fence = request.Fence;
         _world.SendRequest(endpoint, request);
@@ -454,7 +454,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         _world.Watcher?.OnEnded(_world.Queue.Now, _current!.Step, outcome);
         _current!.Outcome = outcome;
-        bool hasWaited = _world.Queue.Now - _current.StartedAt >= _patience / 2;
+        bool hasWaited = _world.Queue.Now - _current.StartedAt >= _normalTimeout / 2;
         _current = null;
         _world.Operations++;
         if (succeeded) Succeeded++;

@@ -44,7 +44,7 @@ internal sealed record Request(int Client, RequestKind Kind)
     public string Key { get; init; } = "";
 
     /// <summary>How long the node may try.</summary>
-    public TimeSpan Patience { get; init; }
+    public TimeSpan Timeout { get; init; }
 
     /// <inheritdoc cref="Nodes.HostOperation.Fence"/>
     public long Fence { get; init; }

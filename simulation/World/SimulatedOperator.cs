@@ -16,9 +16,9 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
     private int _count;
 
     /// <summary>Requests the replacement of a node until it finishes or the time runs out. Any earlier request for that node is abandoned.</summary>
-    public void Replace(int position, TimeSpan patience)
+    public void Replace(int position, TimeSpan timeout)
     {
-        TimeSpan until = patience > TimeSpan.MaxValue - world.Queue.Now ? TimeSpan.MaxValue : world.Queue.Now + patience;
+        TimeSpan until = timeout > TimeSpan.MaxValue - world.Queue.Now ? TimeSpan.MaxValue : world.Queue.Now + timeout;
         _requests[position] = new Request(++_count, until) { Directories = { world.Nodes[position].Identity } };
         ScheduleNext(position);
     }

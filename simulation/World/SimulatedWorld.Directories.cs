@@ -137,11 +137,11 @@ internal sealed partial class SimulatedWorld
         var other = new SimulatedWorld(plan, new RunScript());
         foreach (SimulatedNode member in other._nodes) member.Preset([], new HardState(step.Term - 1, NodeId.None));
         other.Begin();
-        TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 100;
-        other.RunUntil(patience, () => other.LeaderOr(-1) >= 0 && other.Checker.CommittedCount > 0);
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax * 100;
+        other.RunUntil(timeout, () => other.LeaderOr(-1) >= 0 && other.Checker.CommittedCount > 0);
         other.Perform(new ProposeStep(other.LeaderOr(0), step.Entries));
         SimulatedNode same = other._nodes[step.Node];
-        other.RunUntil(other.Queue.Now + patience, () => same.Node!.AppliedIndex > step.Entries);
+        other.RunUntil(other.Queue.Now + timeout, () => same.Node!.AppliedIndex > step.Entries);
         other.Perform(new SaveSnapshotStep(step.Node));
         other.RunUntil(other.Queue.Now + (plan.Node.Raft.ElectionTimeoutMin * 2));
         same.Crash(Unsynced.Stays);

@@ -133,7 +133,7 @@ internal sealed partial class SimulatedWorld
                 Replace(node, Elsewhere(estrange), estrange.Down);
                 return true;
             case ReplaceStep replace:
-                Operator.Replace(node.Position, replace.Patience);
+                Operator.Replace(node.Position, replace.Timeout);
                 return true;
             case RestartStep:
                 Queue.After(TimeSpan.Zero, new SimulationEvent(EventKind.Restart, node.Position));
@@ -244,7 +244,7 @@ internal sealed partial class SimulatedWorld
                 ChangeMembership(node, members);
                 return true;
             case AdminRequestStep adminRequest:
-                if (node.PausedUntil <= Queue.Now) node.SubmitAdminRequest(AdminRequestOf(adminRequest), adminRequest.Patience);
+                if (node.PausedUntil <= Queue.Now) node.SubmitAdminRequest(AdminRequestOf(adminRequest), adminRequest.Timeout);
                 return true;
             case SlowStep slow:
                 node.SlowDown(slow.Factor, Queue.Now + slow.Duration);

@@ -158,7 +158,7 @@ public sealed class BackupTests : IDisposable
     /// <summary>Waits until a leader has compared digests with both other nodes at the end of the log, and asserts that they match.</summary>
     private static async Task EveryoneHasTheSameAsync(RealCluster cluster)
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         string responses = "";
         while (DateTime.UtcNow < deadline)
         {

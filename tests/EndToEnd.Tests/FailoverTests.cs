@@ -77,7 +77,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         using RealCluster cluster = new();
         for (int node = 1; node <= 3; node++) cluster.Start(node);
         int leader = await cluster.LeaderAsync();
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.WaitLimit };
         using CancellationTokenSource stop = new();
         foreach (string address in cluster.Addresses)
             Assert.Equal(0, (await Session.Run("put", "ready", "1", "-e", address, "--wait", "--timeout", "60")).ExitCode);

@@ -12,7 +12,7 @@ public sealed class PreferredLeaderTests
         await UntilFirstLeadsAsync();
         await cluster.UntilLoggedAsync(2, "Node 7 is in cluster.preferred_leaders");
         using var stop = new CancellationTokenSource();
-        await using var client = new DEngineClient(new DEngineClientOptions { Endpoints = [.. cluster.Addresses], RequestTimeout = RealCluster.Patience });
+        await using var client = new DEngineClient(new DEngineClientOptions { Endpoints = [.. cluster.Addresses], RequestTimeout = RealCluster.WaitLimit });
         Task<int> writes = Task.Run(async () =>
         {
             int count = 0;

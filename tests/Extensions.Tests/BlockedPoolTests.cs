@@ -8,7 +8,7 @@ namespace DEngine.Extensions.Tests;
 /// <summary>A <see cref="BlockedApplication"/> reaches these nodes by host name, with TLS and authentication.</summary>
 public sealed class BlockedPoolTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(2);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-blocked-");
     private EmbeddedTestCluster? _cluster;
@@ -57,11 +57,11 @@ public sealed class BlockedPoolTests : IAsyncLifetime
     }
 
     private static async Task<string> ReadLineAsync(Process application) =>
-        await application.StandardOutput.ReadLineAsync().WaitAsync(Patience) ?? throw new InvalidOperationException(await application.StandardError.ReadToEndAsync());
+        await application.StandardOutput.ReadLineAsync().WaitAsync(WaitLimit) ?? throw new InvalidOperationException(await application.StandardError.ReadToEndAsync());
 
     private static async Task EndsWellAsync(Process application)
     {
-        string errors = await application.StandardError.ReadToEndAsync().WaitAsync(Patience);
+        string errors = await application.StandardError.ReadToEndAsync().WaitAsync(WaitLimit);
         await application.WaitForExitAsync();
         Assert.True(application.ExitCode == 0, errors);
     }

@@ -17,7 +17,7 @@ public sealed class LockPageTests(SharedNode node) : StoreTest(node)
     [InlineData("wrr", 2)]
     public async Task The_live_page_shows_one_row_and_no_waiter_as_a_holder(string callers, int waiting)
     {
-        var locks = new DEngineLockProvider(Remote, Prefix, Patience);
+        var locks = new DEngineLockProvider(Remote, Prefix, WaitLimit);
         List<Task<Handle>> queue = [];
         foreach (char kind in callers)
         {
@@ -32,10 +32,10 @@ public sealed class LockPageTests(SharedNode node) : StoreTest(node)
 
     private static ValueTask<Handle> AcquireAsync(DEngineLockProvider locks, char kind) => kind switch
     {
-        'l' => locks.AcquireLockAsync("report", Patience),
-        's' => locks.AcquireSemaphoreAsync("report", 2, Patience),
-        'r' => locks.AcquireReadLockAsync("report", Patience),
-        _ => locks.AcquireWriteLockAsync("report", Patience),
+        'l' => locks.AcquireLockAsync("report", WaitLimit),
+        's' => locks.AcquireSemaphoreAsync("report", 2, WaitLimit),
+        'r' => locks.AcquireReadLockAsync("report", WaitLimit),
+        _ => locks.AcquireWriteLockAsync("report", WaitLimit),
     };
 
     private async Task<List<(string, long, int)>> RowsAsync()

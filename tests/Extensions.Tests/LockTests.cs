@@ -5,7 +5,7 @@ namespace DEngine.Extensions.Tests;
 
 public sealed class LockTests(SharedNode node) : StoreTest(node)
 {
-    private DEngineLockProvider Locks => new(Remote, Prefix, Patience);
+    private DEngineLockProvider Locks => new(Remote, Prefix, WaitLimit);
 
     [Fact]
     public void An_invalid_timeout_throws_synchronously() =>
@@ -14,13 +14,13 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     [Fact]
     public async Task Names_near_and_beyond_the_maximum_key_length_are_distinct_locks()
     {
-        var provider = new DEngineLockProvider(Remote, Prefix, Patience);
+        var provider = new DEngineLockProvider(Remote, Prefix, WaitLimit);
         foreach (int length in Enumerable.Range(4030 - Prefix.Length, 20).Append(50_000))
         {
             string name = new('n', length);
-            await using IDistributedSynchronizationHandle held = await provider.CreateSemaphore(name, 10_000).AcquireAsync(Patience);
+            await using IDistributedSynchronizationHandle held = await provider.CreateSemaphore(name, 10_000).AcquireAsync(WaitLimit);
             Assert.Null(await provider.CreateLock(name).TryAcquireAsync());
-            await using IDistributedSynchronizationHandle other = await provider.CreateLock(name + "2").AcquireAsync(Patience);
+            await using IDistributedSynchronizationHandle other = await provider.CreateLock(name + "2").AcquireAsync(WaitLimit);
         }
     }
 
@@ -33,7 +33,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async caller =>
         {
             IServiceProvider services = Application(caller % 2 == 0 ? Remote : Embedded, app => app.Services.AddDEngineLocks(Prefix)).Services;
-            await using Handle held = await services.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("s", count, Patience);
+            await using Handle held = await services.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("s", count, WaitLimit);
             Assert.InRange(Interlocked.Increment(ref inside), 1, count);
             await Embedded.PutAsync("work", "");
             Interlocked.Decrement(ref inside);
@@ -46,7 +46,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     public async Task A_release_by_any_holder_of_a_semaphore_admits_a_waiter(int leaving)
     {
         Handle[] holders = [await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero), await Locks.AcquireSemaphoreAsync("s", 2, TimeSpan.Zero)];
-        ValueTask<Handle> third = Locks.AcquireSemaphoreAsync("s", 2, Patience);
+        ValueTask<Handle> third = Locks.AcquireSemaphoreAsync("s", 2, WaitLimit);
         Assert.Null(await Locks.TryAcquireSemaphoreAsync("s", 2));
         Assert.False(third.IsCompleted);
         await holders[leaving].DisposeAsync();
@@ -61,11 +61,11 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
         int transactions = 0;
         var locks = new DEngineLockProvider(
             Intercepted.Before(Remote, nameof(Remote.CommitAsync), _ => Task.FromResult(Interlocked.Increment(ref transactions)), int.MaxValue),
-            Prefix, Patience);
+            Prefix, WaitLimit);
         List<Task<Handle>> queue = [];
         while (queue.Count < Callers)
         {
-            queue.Add(locks.AcquireSemaphoreAsync("s", 2, Patience).AsTask());
+            queue.Add(locks.AcquireSemaphoreAsync("s", 2, WaitLimit).AsTask());
             await UntilStoredAsync(queue.Count);
         }
 
@@ -79,7 +79,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     public async Task Readers_share_and_do_not_overtake_a_writer()
     {
         Handle first = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero), second = await Locks.AcquireReadLockAsync("l", TimeSpan.Zero);
-        ValueTask<Handle> writer = Locks.AcquireWriteLockAsync("l", Patience);
+        ValueTask<Handle> writer = Locks.AcquireWriteLockAsync("l", WaitLimit);
         await UntilStoredAsync(3);
         await second.DisposeAsync();
         Assert.Null(await Locks.TryAcquireReadLockAsync("l"));
@@ -112,7 +112,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
         CancellationToken ofReleased = released.HandleLostToken;
         await released.DisposeAsync();
         await using var held = (DEngineLockHandle)await Locks.AcquireLockAsync("l");
-        Task waiting = Locks.AcquireLockAsync("l", Patience).AsTask();
+        Task waiting = Locks.AcquireLockAsync("l", WaitLimit).AsTask();
         await UntilStoredAsync(2);
         await Embedded.DeleteRangeAsync(KeyRange.Prefix(Prefix));
         await UntilAsync(() => held.HandleLostToken.IsCancellationRequested);
@@ -141,7 +141,7 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
     public async Task Misuse_of_a_lock_throws_descriptive_exceptions()
     {
         await Embedded.PutAsync(Prefix + "l/foreign", "");
-        Assert.Contains("l/foreign", Assert.Throws<InvalidRequestException>(() => Locks.AcquireLock("l", Patience)).Message);
+        Assert.Contains("l/foreign", Assert.Throws<InvalidRequestException>(() => Locks.AcquireLock("l", WaitLimit)).Message);
         Assert.Throws<ArgumentOutOfRangeException>("timeout", () => Locks.AcquireLock("l", TimeSpan.FromSeconds(-1)));
         Assert.Throws<ArgumentOutOfRangeException>("maxCount", () => Locks.CreateSemaphore("s", 0));
     }

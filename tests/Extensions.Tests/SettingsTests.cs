@@ -139,7 +139,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     public async Task A_denied_permission_fails_the_startup_without_waiting_for_the_timeout()
     {
         IHost host = Application(Remote, app => app.AddDEngineConfiguration("forbidden", new() { StartTimeout = Timeout.InfiniteTimeSpan }));
-        Exception error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync().WaitAsync(Patience));
+        Exception error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync().WaitAsync(WaitLimit));
         Assert.IsType<PermissionDeniedException>(error.InnerException);
     }
 

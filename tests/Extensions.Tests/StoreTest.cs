@@ -7,7 +7,7 @@ namespace DEngine.Extensions.Tests;
 [Collection(nameof(SharedNode))]
 public abstract class StoreTest(SharedNode node) : IDisposable
 {
-    protected static readonly TimeSpan Patience = Waiting.Limit;
+    protected static readonly TimeSpan WaitLimit = Waiting.Limit;
 
     private readonly List<IHost> _hosts = [];
 

@@ -13,7 +13,7 @@ namespace DEngine.Network.Tests;
 public sealed class AddressTests
 {
     private static readonly IPAddress Second = IPAddress.Parse("127.0.0.2");
-    private static readonly ConnectionOptions Patient = new() { ConnectTimeout = Patience.Long };
+    private static readonly ConnectionOptions Patient = new() { ConnectTimeout = TestWait.Long };
 
     [Fact]
     public async Task A_DNS_lookup_that_outlasts_the_connect_timeout_is_reported_and_its_result_is_used()
@@ -24,17 +24,17 @@ public sealed class AddressTests
         var options = new TransportOptions
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(450),
-            Names = new NameResolver(_ => Interlocked.Increment(ref lookups) == 1 && response.Wait(Patience.Long) ? [IPAddress.Loopback] : []),
+            Names = new NameResolver(_ => Interlocked.Increment(ref lookups) == 1 && response.Wait(TestWait.Long) ? [IPAddress.Loopback] : []),
         };
         var observer = new PeerNetworkTests.Observer();
         await using var network = new PeerNetwork(new HandshakeIdentity { ClusterId = "test", Node = new NodeId(1) }, options, observer, _ => { });
         network.SetRoutes([new PeerRoute(new NodeId(2), [$"node2.test:{((IPEndPoint)listener.LocalEndPoint!).Port}"])]);
         network.Start();
 
-        await Patience.UntilAsync(() => !observer.Reasons.IsEmpty);
+        await TestWait.UntilAsync(() => !observer.Reasons.IsEmpty);
         Assert.Contains("DNS lookup of its name", observer.Reasons.Single(), StringComparison.Ordinal);
         response.Release();
-        (await listener.AcceptAsync().WaitAsync(Patience.Long)).Dispose();
+        (await listener.AcceptAsync().WaitAsync(TestWait.Long)).Dispose();
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class AddressTests
             IPAddress address = TcpSockets.SourceOf(connected);
             if (!address.Equals(Second)) await Task.Delay(Timeout.Infinite, lost);
             return address;
-        }, CancellationToken.None).WaitAsync(Patience.Long);
+        }, CancellationToken.None).WaitAsync(TestWait.Long);
 
         socket.Dispose();
         Assert.Equal(Second, responded);
@@ -64,7 +64,7 @@ public sealed class AddressTests
         SocketException error = await Assert.ThrowsAsync<SocketException>(() => ConnectAsync("late.test", listeners.Port, Patient with { Names = names }));
         Assert.Equal("its name cannot be resolved", TcpSockets.ReasonOf(error));
         isKnown = true;
-        await Patience.UntilAsync(() => names.ResolveAsync("late.test") is { IsFaulted: false });
+        await TestWait.UntilAsync(() => names.ResolveAsync("late.test") is { IsFaulted: false });
         await ConnectAsync("late.test", listeners.Port, Patient with { Names = names });
     }
 

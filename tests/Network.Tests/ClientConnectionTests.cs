@@ -43,10 +43,10 @@ public sealed class ClientConnectionTests
         await using NativeConnection connection =
             await NativeConnection.ConnectAsync("127.0.0.1", number, "test", client, new TransportOptions(), CancellationToken.None);
         Assert.True(connection.TrySendGet(1, ReadConsistency.Eventual, "a"u8));
-        Assert.Equal(ReadStatus.Unreadable, await client.Read.Task.WaitAsync(Patience.Long));
+        Assert.Equal(ReadStatus.Unreadable, await client.Read.Task.WaitAsync(TestWait.Long));
         Assert.True(connection.TrySendScan(new ClientScan(2, ReadConsistency.Eventual, 1), "a"u8, default));
-        await client.Closed.Task.WaitAsync(Patience.Long);
-        await Patience.UntilAsync(() => !observer.Failures.IsEmpty);
+        await client.Closed.Task.WaitAsync(TestWait.Long);
+        await TestWait.UntilAsync(() => !observer.Failures.IsEmpty);
         Assert.Contains("a mistake", Assert.Single(observer.Failures).Message, StringComparison.Ordinal);
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("b", "2"));
     }

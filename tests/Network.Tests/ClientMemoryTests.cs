@@ -55,7 +55,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         }
 
         await _pair.Left.SendAsync(_frames.WrittenMemory);
-        await Patience.UntilAsync(() => _memory.Held >= MiB);
+        await TestWait.UntilAsync(() => _memory.Held >= MiB);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     {
         MessageEncoder.Write(_frames, new ClientGet(1, ReadConsistency.Eventual), new(new byte[MiB]));
         await _pair.Left.SendAsync(_frames.WrittenMemory[..(MiB / 2)]);
-        await Patience.UntilAsync(() => _memory.Held >= MiB);
+        await TestWait.UntilAsync(() => _memory.Held >= MiB);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class ClientMemoryTests : IAsyncLifetime
     {
         for (ulong id = 0; id < 2000; id++) MessageEncoder.Write(_frames, new ClientGet(id, ReadConsistency.Eventual), new("k"u8));
         await _pair.Left.SendAsync(_frames.WrittenMemory);
-        await Patience.UntilAsync(() => _reads.Held >= 100_000);
+        await TestWait.UntilAsync(() => _reads.Held >= 100_000);
         Assert.InRange(_memory.Held, 0, MiB);
     }
 
@@ -81,6 +81,6 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         MessageEncoder.Write(_frames, new ClientGet(1, ReadConsistency.Eventual), new(new byte[MiB]));
         await _pair.Left.SendAsync((byte[])[.. _frames.WrittenSpan, 1]);
         Assert.Equal(1, await _pair.Left.ReceiveAsync(new byte[1]));
-        await Patience.UntilAsync(() => _memory.Held == 0);
+        await TestWait.UntilAsync(() => _memory.Held == 0);
     }
 }

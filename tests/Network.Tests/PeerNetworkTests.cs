@@ -25,12 +25,12 @@ public sealed class PeerNetworkTests
         for (int round = 0; round < 3; round++)
         {
             using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-            await Patience.UntilAsync(() => network.IsConnected(Peer));
+            await TestWait.UntilAsync(() => network.IsConnected(Peer));
             for (byte i = 0; i < 100; i++) network.Send(Peer, [i]);
             network.Flush();
             Assert.Equal(Enumerable.Range(0, 100).Select(i => (byte)i), await ReceiveAsync(accepted, 100));
             accepted.Dispose();
-            await Patience.UntilAsync(() => !network.IsConnected(Peer));
+            await TestWait.UntilAsync(() => !network.IsConnected(Peer));
         }
 
         Assert.Equal(0, network.DroppedFrames);
@@ -43,7 +43,7 @@ public sealed class PeerNetworkTests
         var limits = new TransportOptions { PeerPendingBytesMax = 1 << 20, PeerPendingFramesMax = 1000 };
         await using PeerNetwork network = Network(listener, new Observer(), limits);
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         byte[] frame = new byte[64 << 10];
         for (int i = 0; i < 2000; i++)
         {
@@ -60,11 +60,11 @@ public sealed class PeerNetworkTests
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { UnacknowledgedTimeout = TimeSpan.FromMinutes(5) });
         using Socket unread = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         network.Send(Peer, new byte[16 << 20]);
         network.SendAhead(Peer, [7]);
         using Socket ahead = await AcceptAsync(listener, HandshakeStatus.Ok, role: ConnectionRole.Heartbeats);
-        await Patience.UntilAsync(() =>
+        await TestWait.UntilAsync(() =>
         {
             network.SendAhead(Peer, [7]);
             network.Flush();
@@ -92,7 +92,7 @@ public sealed class PeerNetworkTests
         using Socket listener = TcpPort.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { UnacknowledgedTimeout = TimeSpan.FromMinutes(5) });
         using Socket silent = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         for (long dropped = 0; dropped < 20; dropped = network.DroppedFrames - dropped)
         {
             // All of them are dropped when the sender is stuck.
@@ -106,7 +106,7 @@ public sealed class PeerNetworkTests
         }
 
         network.OnPeerSeen(Peer, Theirs with { Incarnation = new Incarnation(4, 9) });
-        (await AcceptAsync(listener, HandshakeStatus.Ok).WaitAsync(Patience.Long)).Dispose();
+        (await AcceptAsync(listener, HandshakeStatus.Ok).WaitAsync(TestWait.Long)).Dispose();
     }
 
     /// <summary>Otherwise, in the meantime, a copy of the peer's directory that runs elsewhere would be mistaken for the peer (Z4).</summary>
@@ -117,13 +117,13 @@ public sealed class PeerNetworkTests
         await using PeerNetwork network = Network(listener, new Observer(), new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(50) });
         Assert.Equal(Incarnation.NotAsked, network.AnsweringAt(Peer));
         Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         Assert.Equal(Theirs.Incarnation, network.AnsweringAt(Peer));
         accepted.Dispose();
-        await Patience.UntilAsync(() => !network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => !network.IsConnected(Peer));
         Assert.Equal(Theirs.Incarnation, network.AnsweringAt(Peer));
         listener.Dispose();
-        await Patience.UntilAsync(() => network.AnsweringAt(Peer).IsNone);
+        await TestWait.UntilAsync(() => network.AnsweringAt(Peer).IsNone);
     }
 
     /// <summary>A node has no need to know what a node of another cluster has in its log (Z6).</summary>
@@ -136,7 +136,7 @@ public sealed class PeerNetworkTests
         (await AcceptAsync(listener, HandshakeStatus.WrongCluster, "other")).Dispose();
         (await AcceptAsync(listener, HandshakeStatus.NumberTaken)).Dispose();
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         Assert.Equal(2, observer.Greetings.Count);
     }
 
@@ -149,9 +149,9 @@ public sealed class PeerNetworkTests
         reserved.Dispose();
         await using (PeerNetwork network = Network(port, observer, new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(20) }))
         {
-            await Patience.UntilAsync(() => !observer.Events.IsEmpty);
+            await TestWait.UntilAsync(() => !observer.Events.IsEmpty);
             int reportedAt = observer.FailedDials;
-            await Patience.UntilAsync(() => observer.FailedDials >= reportedAt + 10);
+            await TestWait.UntilAsync(() => observer.FailedDials >= reportedAt + 10);
         }
 
         Assert.Equal(["lost"], observer.Events);
@@ -164,8 +164,8 @@ public sealed class PeerNetworkTests
         var address = (IPEndPoint)reserved.LocalEndPoint!;
         reserved.Dispose();
         var observer = new Observer();
-        await using PeerNetwork network = Network(address.Port, observer, new TransportOptions { RedialMax = Patience.Long });
-        await Patience.UntilAsync(() => observer.FailedDials >= 2);
+        await using PeerNetwork network = Network(address.Port, observer, new TransportOptions { RedialMax = TestWait.Long });
+        await TestWait.UntilAsync(() => observer.FailedDials >= 2);
 
         using Socket listener = TcpPort.Listen(address);
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
@@ -181,13 +181,13 @@ public sealed class PeerNetworkTests
         var observer = new Observer();
         await using PeerNetwork network = Network(listener, observer, new TransportOptions());
         using Socket first = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         network.SetDirectory(new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), new HistoryId(4, 5, 6)));
         network.Send(Peer, "frame"u8);
         network.Flush();
         Assert.Equal(0, await CountUntilClosedAsync(first));
         using Socket second = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => network.IsConnected(Peer));
+        await TestWait.UntilAsync(() => network.IsConnected(Peer));
         network.Send(Peer, "frame"u8);
         network.Flush();
         Assert.Equal("frame"u8.ToArray(), await ReceiveAsync(second, 5));
@@ -202,7 +202,7 @@ public sealed class PeerNetworkTests
         var observer = new Observer { OnConnected = () => throw new InvalidOperationException("for the test") };
         await using PeerNetwork network = Network(listener, observer, new TransportOptions());
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
-        await Patience.UntilAsync(() => observer.Events.Contains("fatal for the test"));
+        await TestWait.UntilAsync(() => observer.Events.Contains("fatal for the test"));
     }
 
     private static PeerNetwork Network(Socket listener, Observer observer, TransportOptions options) =>
@@ -213,7 +213,7 @@ public sealed class PeerNetworkTests
         var own = new HandshakeIdentity { ClusterId = "test", Node = Self };
 
         // A slow test machine must not look like a lost peer.
-        TransportOptions patient = options with { ConnectTimeout = Patience.Long };
+        TransportOptions patient = options with { ConnectTimeout = TestWait.Long };
         var network = new PeerNetwork(
             own, patient, observer, error => observer.Events.Enqueue($"fatal {error.Message}"),
             (peer, _) => observer.Greetings.Enqueue(peer));
@@ -226,7 +226,7 @@ public sealed class PeerNetworkTests
     {
         while (true)
         {
-            Socket accepted = await listener.AcceptAsync().WaitAsync(Patience.Long);
+            Socket accepted = await listener.AcceptAsync().WaitAsync(TestWait.Long);
             byte[] buffer = new byte[Handshake.HelloBytesMax];
             if (await ReadHelloAsync(accepted, buffer) is not { } hello)
             {
@@ -249,7 +249,7 @@ public sealed class PeerNetworkTests
         int received = 0;
         while (true)
         {
-            int count = await accepted.ReceiveAsync(buffer.AsMemory(received)).AsTask().WaitAsync(Patience.Long);
+            int count = await accepted.ReceiveAsync(buffer.AsMemory(received)).AsTask().WaitAsync(TestWait.Long);
             if (count == 0) return null;
             received += count;
             if (Handshake.Parse(buffer.AsSpan(0, received), out ClientHello? hello, out _) != HelloStatus.NeedMore) return hello;
@@ -260,7 +260,7 @@ public sealed class PeerNetworkTests
     {
         try
         {
-            return await socket.ReceiveAsync(new byte[100]).WaitAsync(Patience.Long);
+            return await socket.ReceiveAsync(new byte[100]).WaitAsync(TestWait.Long);
         }
         catch (SocketException)
         {
@@ -274,7 +274,7 @@ public sealed class PeerNetworkTests
         byte[] bytes = new byte[count];
         for (int received = 0; received < count;)
         {
-            int more = await socket.ReceiveAsync(bytes.AsMemory(received)).AsTask().WaitAsync(Patience.Long);
+            int more = await socket.ReceiveAsync(bytes.AsMemory(received)).AsTask().WaitAsync(TestWait.Long);
             if (more == 0) throw new EndOfStreamException($"the connection ended after {received} of {count} bytes");
             received += more;
         }
@@ -299,7 +299,7 @@ public sealed class PeerNetworkTests
         public Action OnConnected { get; init; } = () => { };
 
         /// <summary>A link counts as connected a moment before its observer is notified, so a test of the events waits for the event.</summary>
-        public Task UntilConnectedAsync() => Patience.UntilAsync(() => Events.Contains("connected"));
+        public Task UntilConnectedAsync() => TestWait.UntilAsync(() => Events.Contains("connected"));
 
         public void OnPeerConnected(NodeId peer, string address)
         {

@@ -39,13 +39,13 @@ public sealed class PeerTwiceTests
         var member = new DirectoryStamp(new NodeIdentity(7), new Incarnation(6, 60), default, new PastLives(50));
         using Socket first = await GreetAsync(number, member);
         using Socket copy = await GreetAsync(number, member with { Incarnation = new Incarnation(6, 61) });
-        await Patience.UntilAsync(() => !observer.Events.IsEmpty);
+        await TestWait.UntilAsync(() => !observer.Events.IsEmpty);
         Assert.Equal([$"twice {Peer}"], observer.Events);
 
         // When the member itself dials again, its previous connection is closed, and the copy's is not.
         using Socket again = await GreetAsync(number, member);
         Assert.Equal(0, await PeerNetworkTests.CountUntilClosedAsync(first));
-        await Patience.UntilAsync(() => port.Connections == 2);
+        await TestWait.UntilAsync(() => port.Connections == 2);
         Assert.False(copy.Poll(0, SelectMode.SelectRead) || again.Poll(0, SelectMode.SelectRead));
     }
 
@@ -63,7 +63,7 @@ public sealed class PeerTwiceTests
             Directory = said,
         };
         (Socket socket, ServerHello response) =
-            await TcpSockets.ConnectAsync("127.0.0.1", port, hello, new TransportOptions { ConnectTimeout = Patience.Long }, CancellationToken.None);
+            await TcpSockets.ConnectAsync("127.0.0.1", port, hello, new TransportOptions { ConnectTimeout = TestWait.Long }, CancellationToken.None);
         Assert.Equal(HandshakeStatus.Ok, response.Status);
         return socket;
     }

@@ -40,7 +40,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
         _pair.Left.Shutdown(SocketShutdown.Send);
 
         using var received = new MemoryStream();
-        await _stream.CopyToAsync(received, bufferBytes).WaitAsync(Patience.Long);
+        await _stream.CopyToAsync(received, bufferBytes).WaitAsync(TestWait.Long);
         Assert.Equal(sent, received.ToArray());
     }
 
@@ -54,7 +54,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
 
         byte[] received = new byte[sent.Length];
         await using var other = new NetworkStream(_pair.Left);
-        await Task.WhenAll(writing, other.ReadExactlyAsync(received).AsTask()).WaitAsync(Patience.Long);
+        await Task.WhenAll(writing, other.ReadExactlyAsync(received).AsTask()).WaitAsync(TestWait.Long);
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
@@ -63,14 +63,14 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
     {
         using var release = new ManualResetEventSlim();
         var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task hanging = _alone.Loop.CallAsync((_, _) => hangs.TrySetResult() && release.Wait(Patience.Long));
-        await hangs.Task.WaitAsync(Patience.Long);
+        Task hanging = _alone.Loop.CallAsync((_, _) => hangs.TrySetResult() && release.Wait(TestWait.Long));
+        await hangs.Task.WaitAsync(TestWait.Long);
         Task reading = _stream.ReadAsync(new byte[1]).AsTask(), writing = _stream.WriteAsync(new byte[32 << 20]).AsTask();
 
         PolledStream.Close(_pair.Right);
 
-        await Assert.ThrowsAsync<IOException>(() => reading.WaitAsync(Patience.Long));
-        await Assert.ThrowsAsync<IOException>(() => writing.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<IOException>(() => reading.WaitAsync(TestWait.Long));
+        await Assert.ThrowsAsync<IOException>(() => writing.WaitAsync(TestWait.Long));
         release.Set();
         await hanging;
     }
@@ -81,7 +81,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
         await _alone.DisposeAsync();
         ValueTask<int> reading = _stream.ReadAsync(new byte[2]);
         await _pair.Left.SendAsync(new byte[1]);
-        Assert.Equal(1, await reading.AsTask().WaitAsync(Patience.Long));
+        Assert.Equal(1, await reading.AsTask().WaitAsync(TestWait.Long));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
         using SocketPair pair = await SocketPair.CreateAsync();
         Task<int> handshake = pair.Right.ReceiveAsync(new byte[1]);
         await pair.Left.SendAsync(Bytes(1));
-        await handshake.WaitAsync(Patience.Long);
+        await handshake.WaitAsync(TestWait.Long);
 
         await using Stream adopted = _alone.Loop.Adopt(new NetworkStream(pair.Right, ownsSocket: true), isPeer: true);
 

@@ -27,7 +27,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     {
         PeerSilenceTimeout = TimeSpan.FromMilliseconds(400),
         ReceiptInterval = TimeSpan.FromMilliseconds(20),
-        ConnectTimeout = Patience.Long,
+        ConnectTimeout = TestWait.Long,
     };
 
     /// <summary>The loop is not started, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
@@ -70,7 +70,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         // Only a loop that has run closes its inbox, for which a connection may be waiting.
         _alone.Loop.Start();
         await _alone.DisposeAsync();
-        await _port.DisposeAsync().AsTask().WaitAsync(Patience.Long);
+        await _port.DisposeAsync().AsTask().WaitAsync(TestWait.Long);
     }
 
     async ValueTask IAsyncDisposable.DisposeAsync() => await DisposeAsync();
@@ -84,7 +84,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         int before = proxy.Pipes.Count;
         proxy.Pipes[^1].Stall();
 
-        await Patience.UntilAsync(() => proxy.Pipes.Count > before && network.IsConnected(Target));
+        await TestWait.UntilAsync(() => proxy.Pipes.Count > before && network.IsConnected(Target));
         Assert.Contains("lost", _observer.Events);
     }
 
@@ -96,7 +96,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         using var proxy = new LoopbackProxy(_number);
         await using PeerNetwork network = Dial(proxy);
         await UntilSendingAsync(network, () => proxy.Pipes.Count >= 2 && _port.Connections >= 2);
-        await Patience.UntilAsync(() => network.IsConnected(Target));
+        await TestWait.UntilAsync(() => network.IsConnected(Target));
         proxy.Pipes[dead].Stall(bothWays: false);
 
         await UntilSendingAsync(network, () => proxy.Pipes.Count > 2 && _observer.Events.Contains("lost"));
@@ -111,7 +111,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         await current.SendAsync(Frame);
 
         await UntilReceiptAsync(current, receipt => receipt == new Receipt(Frame.Length, IsHeldUp: false));
-        await Patience.UntilAsync(() => !_heard.IsEmpty);
+        await TestWait.UntilAsync(() => !_heard.IsEmpty);
         await UntilReceiptAsync(current, _ => true);
         Assert.False(old.Poll(0, SelectMode.SelectRead));
         Assert.Equal([MessageKind.Heartbeat], _heard);
@@ -128,7 +128,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         await Task.WhenAny(flood);
     }
 
-    private static Task UntilSendingAsync(PeerNetwork network, Func<bool> condition) => Patience.UntilAsync(() =>
+    private static Task UntilSendingAsync(PeerNetwork network, Func<bool> condition) => TestWait.UntilAsync(() =>
     {
         network.Send(Target, Frame);
         network.SendAhead(Target, Frame);
@@ -138,10 +138,10 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
 
     private static async Task UntilReceiptAsync(Socket socket, Func<Receipt, bool> isAwaited)
     {
-        using var patience = new CancellationTokenSource(Patience.Long);
+        using var timeout = new CancellationTokenSource(TestWait.Long);
         using var stream = new NetworkStream(socket, ownsSocket: false);
         byte[] bytes = new byte[Receipt.Bytes];
-        do await stream.ReadExactlyAsync(bytes, patience.Token);
+        do await stream.ReadExactlyAsync(bytes, timeout.Token);
         while (!isAwaited(Receipt.Read(bytes)));
     }
 

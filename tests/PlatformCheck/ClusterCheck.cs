@@ -17,7 +17,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
 {
     private const int WritesOfARound = 120;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(3);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-platform-");
     private readonly string[] _addresses = FreeAddresses();
@@ -119,13 +119,13 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
         using Process? process = _nodes[node];
         _nodes[node] = null;
         process?.Kill();
-        process?.WaitForExit(Patience);
+        process?.WaitForExit(WaitLimit);
     }
 
     private async Task RunVerbAsync(params string[] arguments)
     {
         using Process verb = Launch(arguments);
-        if (!await Task.Run(() => verb.WaitForExit(Patience))) verb.Kill();
+        if (!await Task.Run(() => verb.WaitForExit(WaitLimit))) verb.Kill();
         if (!verb.HasExited || verb.ExitCode != 0) throw new InvalidOperationException($"dengine {string.Join(' ', arguments)} has failed.");
     }
 
@@ -168,7 +168,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
             {
                 return await call();
             }
-            catch (DEngineException) when (clock.Elapsed < Patience && !_nodes.Any(node => node is { HasExited: true }))
+            catch (DEngineException) when (clock.Elapsed < WaitLimit && !_nodes.Any(node => node is { HasExited: true }))
             {
             }
         }

@@ -14,7 +14,7 @@ public sealed class AsyncSignalTests
         Task second = signal.WaitAsync().AsTask();
         Assert.False(second.IsCompleted);
         signal.Set();
-        await second.WaitAsync(Patience.Long);
+        await second.WaitAsync(TestWait.Long);
     }
 
     [Fact]
@@ -34,9 +34,9 @@ public sealed class AsyncSignalTests
         for (int i = 0; i < rounds; i++)
         {
             ping.Set();
-            await pong.WaitAsync().AsTask().WaitAsync(Patience.Long);
+            await pong.WaitAsync().AsTask().WaitAsync(TestWait.Long);
         }
 
-        await other.WaitAsync(Patience.Long);
+        await other.WaitAsync(TestWait.Long);
     }
 }

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Runtime.Tests;
 
 /// <summary><see cref="Waiting"/>, for the tests of runtime and network.</summary>
-internal static class Patience
+internal static class TestWait
 {
     public static readonly TimeSpan Long = Waiting.Limit;
 

@@ -20,12 +20,12 @@ internal static class Waiting
     public static async Task UntilAsync(
         Func<Task<bool>> condition, Func<string>? evidence = null, TimeSpan? limit = null, [CallerArgumentExpression(nameof(condition))] string text = "")
     {
-        TimeSpan patience = limit ?? Limit, pauseMax = patience / 1000;
+        TimeSpan timeout = limit ?? Limit, pauseMax = timeout / 1000;
         long start = Stopwatch.GetTimestamp();
         while (!await condition())
         {
             TimeSpan waited = Stopwatch.GetElapsedTime(start);
-            if (waited > patience) throw new TimeoutException($"Still false after {waited.TotalSeconds:0} s: {text}\n{evidence?.Invoke()}");
+            if (waited > timeout) throw new TimeoutException($"Still false after {waited.TotalSeconds:0} s: {text}\n{evidence?.Invoke()}");
 
             // The pause grows with the wait: a short wait ends promptly, and a long one leaves the CPU to the nodes.
             await Task.Delay(PauseMin + (waited / 10 < pauseMax ? waited / 10 : pauseMax));

@@ -26,7 +26,7 @@ public sealed partial class DEngineClient
     private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
     {
         /// <summary>A caller that has found no leader has used up its time, so it waits only briefly for the cause.</summary>
-        private static readonly TimeSpan LateCausePatience = TimeSpan.FromSeconds(1);
+        private static readonly TimeSpan LateCauseTimeout = TimeSpan.FromSeconds(1);
 
         private readonly byte[] _prefix = NamePrefix.Of(name);
 
@@ -72,7 +72,7 @@ public sealed partial class DEngineClient
 
             // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
-                : read is ServiceRead.Rejection { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCausePatience, cancellationToken)
+                : read is ServiceRead.Rejection { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCauseTimeout, cancellationToken)
                 : client.ReadAsync(remote, cancellationToken));
             return remote.ServiceResponse!;
         }

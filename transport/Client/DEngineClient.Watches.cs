@@ -27,7 +27,7 @@ public sealed partial class DEngineClient
     private static readonly TimeSpan ProbeIntervalMax = TimeSpan.FromSeconds(3);
 
     /// <summary>How long a watch may go unserved before it reports an error. A failover takes less time.</summary>
-    private static readonly TimeSpan WatchPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WatchOutageTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ulong, WatchStream> _streams = [];
     private readonly WatchMoves _watchMoves = new();
@@ -80,14 +80,14 @@ public sealed partial class DEngineClient
             }
 
             if (stream.Error is { } error and not OverloadedException) throw error;
-            if (_clock.Now - openedAt >= WatchPatience) rejectedSince = null;
+            if (_clock.Now - openedAt >= WatchOutageTimeout) rejectedSince = null;
             if (!stream.WasRejected) continue;
 
             // A new watch fails as soon as no node is left to try. An established watch keeps retrying for a while, because after a failover all watches arrive
             // at the same time.
             if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
             rejectedSince ??= _clock.Now;
-            if (_clock.Now - rejectedSince >= WatchPatience && (stream.FoundNoCapacity || request.Options.EndWhenStale))
+            if (_clock.Now - rejectedSince >= WatchOutageTimeout && (stream.FoundNoCapacity || request.Options.EndWhenStale))
                 throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been able to serve it"));
 
             // An authentication attempt that hit a limit has to be retried.
@@ -103,7 +103,7 @@ public sealed partial class DEngineClient
 
     private string StaleWatchText(string cause)
     {
-        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
+        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchOutageTimeout.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
     }
 
     private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)
@@ -187,7 +187,7 @@ public sealed partial class DEngineClient
         async Task<bool> ReceivesResponseAsync()
         {
             var read = new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease };
-            Task reading = ReadUntracedAsync(read, (2 * silence) + WatchPatience, CancellationToken.None).AsTask();
+            Task reading = ReadUntracedAsync(read, (2 * silence) + WatchOutageTimeout, CancellationToken.None).AsTask();
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return reading.IsCompletedSuccessfully;
         }
@@ -199,7 +199,7 @@ public sealed partial class DEngineClient
     /// </summary>
     private void EndStaleStreams(TimeSpan silentSince)
     {
-        TimeSpan limit = _clock.Now - WatchPatience;
+        TimeSpan limit = _clock.Now - WatchOutageTimeout;
         if (silentSince > limit) return;
         foreach (WatchStream stream in _streams.Values)
         {

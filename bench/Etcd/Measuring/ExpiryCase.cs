@@ -28,7 +28,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     /// <summary>The pause between writing the last key and the first expiry, so that the puts do not overlap with the work of writing the keys.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan TimeToLiveMin = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeToLiveMin = TimeSpan.FromMilliseconds(100), WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
@@ -95,9 +95,9 @@ internal sealed class ExpiryCase(IKeyValueClient client)
 
     private async Task UntilGoneAsync()
     {
-        for (TimeSpan deadline = _clock.Elapsed + Patience; await CountAsync() is > 0 and long left; await Task.Delay(50))
+        for (TimeSpan deadline = _clock.Elapsed + WaitTimeout; await CountAsync() is > 0 and long left; await Task.Delay(50))
         {
-            if (_clock.Elapsed > deadline) throw new TimeoutException($"{left:N0} keys still exist about {Patience.TotalSeconds} s after they should have expired.");
+            if (_clock.Elapsed > deadline) throw new TimeoutException($"{left:N0} keys still exist about {WaitTimeout.TotalSeconds} s after they should have expired.");
         }
     }
 }

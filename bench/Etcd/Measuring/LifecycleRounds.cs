@@ -14,7 +14,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     /// </summary>
     private const int Kills = 4, SingleStarts = 5;
 
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbePatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbeTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Product[] _products =
         [.. options.Etcd is null ? [] : (Product[])[new EtcdProduct(options.Etcd)], .. options.Builds.All.Select(build => new ServerProduct(build))];
@@ -183,8 +183,8 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         for (int attempt = 0; !acknowledged.Task.IsCompleted; attempt++)
         {
             cluster.ThrowIfEnded();
-            if (Stopwatch.GetElapsedTime(begun) > ProbePatience)
-                throw new TimeoutException($"{cluster.Product.Name} acknowledged no put in {ProbePatience.TotalSeconds} s: {lastError}");
+            if (Stopwatch.GetElapsedTime(begun) > ProbeTimeout)
+                throw new TimeoutException($"{cluster.Product.Name} acknowledged no put in {ProbeTimeout.TotalSeconds} s: {lastError}");
             _ = TryAsync(callers[attempt % callers.Length].Put(0));
             await Task.Delay(ProbeInterval, cancellationToken);
         }

@@ -28,7 +28,7 @@ internal sealed class NodeGroup : IDisposable
     public Product Product { get; }
 
     /// <summary>The timeout for a startup or an election.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan StartupTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>The directory that holds the files of all nodes.</summary>
     public string Root => _layout.Directory;
@@ -129,7 +129,7 @@ internal sealed class NodeGroup : IDisposable
         cancellationToken);
 
     /// <summary>
-    /// Waits for a condition. Throws an exception if a node exits meanwhile, or after <see cref="Patience"/>. <paramref name="what"/> completes the message
+    /// Waits for a condition. Throws an exception if a node exits meanwhile, or after <see cref="StartupTimeout"/>. <paramref name="what"/> completes the message
     /// "dengine did not".
     /// </summary>
     public async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
@@ -139,7 +139,7 @@ internal sealed class NodeGroup : IDisposable
         {
             await Task.Delay(interval, cancellationToken);
             ThrowIfEnded();
-            if (Stopwatch.GetElapsedTime(begun) > Patience) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {Patience.TotalSeconds} s.");
+            if (Stopwatch.GetElapsedTime(begun) > StartupTimeout) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {StartupTimeout.TotalSeconds} s.");
         }
     }
 

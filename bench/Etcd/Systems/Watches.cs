@@ -15,7 +15,7 @@ internal sealed class Watches : IAsyncDisposable
     /// <summary>The number of watches that are requested on one connection before their confirmations are awaited.</summary>
     private const int OpeningMax = 50;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<long> _arrivals = System.Threading.Channels.Channel.CreateUnbounded<long>();
     private readonly CancellationTokenSource _closing = new();
@@ -78,7 +78,7 @@ internal sealed class Watches : IAsyncDisposable
 
     private async Task UnlessFailedAsync(Task task)
     {
-        if (!task.IsCompleted) await await Task.WhenAny(task, _failure.Task).WaitAsync(Patience);
+        if (!task.IsCompleted) await await Task.WhenAny(task, _failure.Task).WaitAsync(WaitTimeout);
     }
 
     private Func<KeyRange, Task> ConnectNative(string endpoint, SemaphoreSlim confirmed)

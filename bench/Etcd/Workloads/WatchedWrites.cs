@@ -12,7 +12,7 @@ namespace DEngine.Bench.Etcd.Workloads;
 /// <summary>Writes that every watch gets. A request is one write, and a turn ends when the last event has arrived.</summary>
 internal abstract class WatchedWrites(LoadRequest loadRequest, int streams, int watchesEach, bool withPrevious) : EtcdWorkload(loadRequest)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly List<Task> _readers = [];
     private TaskCompletionSource _arrived = new();
@@ -45,7 +45,7 @@ internal abstract class WatchedWrites(LoadRequest loadRequest, int streams, int 
 
     private void Expect(long arrivals) => (_arrived, _awaited) = (new(TaskCreationOptions.RunContinuationsAsynchronously), arrivals);
 
-    private async Task ArrivalAsync() => await await Task.WhenAny([_arrived.Task, .. _readers]).WaitAsync(Patience);
+    private async Task ArrivalAsync() => await await Task.WhenAny([_arrived.Task, .. _readers]).WaitAsync(WaitTimeout);
 
     private async Task ReadAsync(IAsyncStreamReader<WatchResponse> responses)
     {

@@ -11,7 +11,7 @@ namespace DEngine.Core.Replication;
 internal sealed class ProgressTracker(NodeId self, RaftOptions options)
 {
     /// <summary>For this many periods of <see cref="RaftOptions.ElectionTimeoutMax"/>, a leader tries to tell a silent node that it has been removed.</summary>
-    private const int PatienceWithLeaving = 10;
+    private const int RemovalNoticeTimeouts = 10;
 
     private PeerProgress[] _peers = [];
 
@@ -146,7 +146,7 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     }
 
     private bool HasDeparted(PeerProgress peer, TimeSpan now) =>
-        peer.LeavesAt > 0 && (peer.CommitSent >= peer.LeavesAt || now - peer.LastContact >= options.ElectionTimeoutMax * PatienceWithLeaving);
+        peer.LeavesAt > 0 && (peer.CommitSent >= peer.LeavesAt || now - peer.LastContact >= options.ElectionTimeoutMax * RemovalNoticeTimeouts);
 
     private long ReachedByQuorum(Membership membership, long own, Func<PeerProgress, long> valueOf) =>
         membership.ReachedByQuorum(

@@ -217,7 +217,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private bool IsActive => set.IsIsolating && !raft.LacksData && !raft.Membership.IsWitness(raft.Id)
         && (set.Replicas.Length > 0 || set.Registry.Announcements.Count > 0);
 
-    private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
+    private TimeSpan RetryInterval => options.Raft.ElectionTimeoutMax;
 
     /// <summary>Counts the state machines that the log shows as halted on a member, or as in use but missing from that member's application.</summary>
     public int CountUnavailableOn(NodeId member)
@@ -358,7 +358,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
                 care.Repeats = word == care.Said && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
-                (care.Said, care.SayAgainAt) = (word, now + (Patience * (1 << care.Repeats)));
+                (care.Said, care.SayAgainAt) = (word, now + (RetryInterval * (1 << care.Repeats)));
                 submit(word.ToBytes());
             }
         }
@@ -422,7 +422,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
-        replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, Patience) : null);
+        replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
 
     /// <summary>
     /// Advances the commit index to what the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no snapshot before it
@@ -553,17 +553,17 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         }
 
         // If all replicas have halted on the same command, their reports will have arrived by then.
-        if (_handOverAt == TimeSpan.MaxValue) _handOverAt = now + Patience;
+        if (_handOverAt == TimeSpan.MaxValue) _handOverAt = now + RetryInterval;
         if (now >= _handOverAt) HandOver(now);
     }
 
     private void HandOver(TimeSpan now)
     {
         Replica[] replicas = set.Replicas.ToArray();
-        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Announcements.ContainsKey(peer.Value)
+        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < RetryInterval && set.Registry.Announcements.ContainsKey(peer.Value)
             && Array.Exists(replicas, replica => replica.Fault is not null && !replica.Record.Halts.ContainsKey(peer.Value))
             && !Array.Exists(replicas, replica => replica.Fault is null && replica.Record.Halts.ContainsKey(peer.Value)));
-        _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
+        _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * RetryInterval : options.Raft.HeartbeatInterval);
     }
 
     private sealed class ReplicaContext(MachineGate gate, StateSource source, StateTransfer transfer, MachineDirectoryManager? files)

@@ -13,7 +13,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 {
     private const int PausesDoubledMax = 6;
 
-    private readonly TimeSpan _patience = options.Raft.ElectionTimeoutMax;
+    private readonly TimeSpan _timeout = options.Raft.ElectionTimeoutMax;
     private Fetch? _fetch;
     private NodeId _lastAsked;
     private TimeSpan _nextFetchAt;
@@ -27,26 +27,26 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Received, fetch.PieceCount) : null;
 
     /// <summary>Returns true if a peer with a running replica is sending its state, or can be asked for it soon.</summary>
-    public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _patience && !NextSource().IsNone));
+    public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _timeout && !NextSource().IsNone));
 
     public bool Uses(MachineImage image) => image == _fetch?.Image;
 
     public void Tick(long appliedIndex, TimeSpan now)
     {
-        if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _patience) _fetch = null;
+        if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _timeout) _fetch = null;
 
         // A peer whose disk hangs responds forever that it is serializing its state. A peer with a large state does the same for a while, so the next peer gets
         // twice the time.
-        if (_fetch is { Image: null } waiting && now - waiting.BegunAt > 10 * _patience * (1L << _slowSources) && NextSource() != waiting.Source)
+        if (_fetch is { Image: null } waiting && now - waiting.BegunAt > 10 * _timeout * (1L << _slowSources) && NextSource() != waiting.Source)
             (_fetch, _slowSources) = (null, _slowSources + 1);
         if (replica.IsRunning) _slowSources = 0;
 
         // Code that halts repeatedly must not keep a peer busy serializing its state.
-        if (replica.IsRunning && now - _nextFetchAt > _patience * (1 << PausesDoubledMax)) _fetches = 0;
+        if (replica.IsRunning && now - _nextFetchAt > _timeout * (1 << PausesDoubledMax)) _fetches = 0;
         if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
         {
             _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, HeardAt = now, AdvancedAt = now };
-            _nextFetchAt = now + (_patience / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
+            _nextFetchAt = now + (_timeout / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
         }
 
         if (_fetch is { Appending: null } fetch && now >= fetch.AskAgainAt) Ask(fetch, now - fetch.AdvancedAt, now);
@@ -115,7 +115,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     /// </summary>
     private void Ask(Fetch fetch, TimeSpan taken, TimeSpan now)
     {
-        fetch.AskAgainAt = now + TimeSpan.FromTicks(Math.Clamp(2 * taken.Ticks, options.Raft.HeartbeatInterval.Ticks, _patience.Ticks));
+        fetch.AskAgainAt = now + TimeSpan.FromTicks(Math.Clamp(2 * taken.Ticks, options.Raft.HeartbeatInterval.Ticks, _timeout.Ticks));
         sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Received, fetch.Piece.WrittenCount));
     }
 

@@ -39,10 +39,10 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     public string FindLag(TimeSpan quiet)
     {
         // A backup that fails late is followed by a pause of several times its duration.
-        TimeSpan patience = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4) + plan.Node.Archive.IdleRunInterval;
-        for (TimeSpan at = world.Queue.Now, end = at + patience; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
+        TimeSpan waitLimit = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4) + plan.Node.Archive.IdleRunInterval;
+        for (TimeSpan at = world.Queue.Now, end = at + waitLimit; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
         {
-            if (at > end) return $"LIVE {lag} after {patience.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
+            if (at > end) return $"LIVE {lag} after {waitLimit.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
         }
 
         // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.

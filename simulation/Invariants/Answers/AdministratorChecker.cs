@@ -45,8 +45,8 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
                 if (Admission.Of(permissions, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
                 if (branch.At(index).IsAdministrator(mark.LoginId) && user != AccessFields.Root) continue;
                 if (!branch.At(index).IsAdministrator(mark.LoginId)) world.Contents.Add(Quantity.FormerAdministrators);
-                TimeSpan patience = plan.Node.Raft.ElectionTimeoutMax * 4;
-                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), patience, mark), user, mark.LoginId, branch, index));
+                TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax * 4;
+                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), timeout, mark), user, mark.LoginId, branch, index));
             }
         }
     }

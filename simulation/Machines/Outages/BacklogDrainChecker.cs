@@ -10,9 +10,9 @@ internal static class BacklogDrainChecker
 {
     /// <summary>Waits until each service has applied the parcels that the other has emitted so far.</summary>
     /// <param name="world">The simulated world, whose faults have ended.</param>
-    /// <param name="patience">The time allowed for each parcel.</param>
+    /// <param name="timeout">The time allowed for each parcel.</param>
     /// <returns>A description of the remaining backlog, or an empty string if it was cleared or the run does not have two services.</returns>
-    public static string FindBacklog(SimulatedWorld world, TimeSpan patience)
+    public static string FindBacklog(SimulatedWorld world, TimeSpan timeout)
     {
         if (world.Machine!.Own.CreatePartner is null) return "";
         RelayService.Tally[]? owed = null;
@@ -29,7 +29,7 @@ internal static class BacklogDrainChecker
 
         while (missing > 0)
         {
-            if (!world.RunUntil(world.Queue.Now + patience, HasMoved))
+            if (!world.RunUntil(world.Queue.Now + timeout, HasMoved))
                 return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", owed ?? [])}]: {Phases.Describe(world)}";
         }
 

@@ -19,7 +19,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     private const long EventBytesMax = 2_000, FailedTimerBytesMax = 1_000;
 
     /// <summary>The time after which a <see cref="Question"/> times out.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly ServiceCodec Codec = new(new AlarmService(version: 2));
 
@@ -36,7 +36,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         AddCommand<Several, int>(DoAll).Expose();
         AddTimer<Alarm>(Ring);
         CallRegistration question = version >= 2 ? AddSecondRelease<Question>() : AddFirstRelease<Question>();
-        question.GiveUpAfter(Patience);
+        question.GiveUpAfter(CallTimeout);
         _ = version >= 2 ? AddSecondRelease<Errand>() : AddFirstRelease<Errand>();
         ((IServiceHolder)this).Service.FailedTimerBytesMax = FailedTimerBytesMax;
         if (version >= 2) AddCommand<Snooze, long>((count, snooze, context) => Set(count, snooze.Alarm, Trouble.None, context)).Expose();

@@ -21,7 +21,7 @@ internal sealed class CallChecker
     {
         if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
             throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");
-        if (result.Outcome == CallOutcome.Unknown && (request is not Question || (term == call.Term && time < call.MadeAt + Patience)))
+        if (result.Outcome == CallOutcome.Unknown && (request is not Question || (term == call.Term && time < call.MadeAt + CallTimeout)))
             throw Wrong($"the call {result.Key} was made at {call.MadeAt}, but is given up early, at {time}");
         if (result.Outcome != CallOutcome.Unknown && !outside.HasGiven(call.Id, result.Outcome!.Value, result.Body.Span))
             throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the external system did not return for it");

@@ -27,18 +27,18 @@ internal static class ServiceLivenessChecker
     /// Lets the pending timers and calls run. Afterwards they are held back, so that the cluster becomes idle even if a timer reschedules itself forever.
     /// </summary>
     /// <param name="world">The simulated world, whose faults have ended.</param>
-    /// <param name="patience">The time allowed for each step of progress.</param>
+    /// <param name="timeout">The time allowed for each step of progress.</param>
     /// <returns>A description of what was left undone, or an empty string if there is nothing.</returns>
-    public static string FindUndone(SimulatedWorld world, TimeSpan patience)
+    public static string FindUndone(SimulatedWorld world, TimeSpan timeout)
     {
         if (world.Machine is not { } books) return "";
         books.MayRunTimersAndCalls = true;
-        if (BacklogDrainChecker.FindBacklog(world, patience) is { Length: > 0 } backlog) return backlog;
+        if (BacklogDrainChecker.FindBacklog(world, timeout) is { Length: > 0 } backlog) return backlog;
         for (int turn = 0; turn < Turns; turn++)
         {
-            if (FindEndlessCall(world, patience) is { Length: > 0 } endless) return endless;
-            SkipToLastTimer(world, turn, patience);
-            if (FindLateTimer(world, patience) is { Length: > 0 } late) return late;
+            if (FindEndlessCall(world, timeout) is { Length: > 0 } endless) return endless;
+            SkipToLastTimer(world, turn, timeout);
+            if (FindLateTimer(world, timeout) is { Length: > 0 } late) return late;
         }
 
         books.MayRunTimersAndCalls = false;
@@ -46,13 +46,13 @@ internal static class ServiceLivenessChecker
         // The last parcels cause further parcels in response.
         for (int turn = 0; turn < Turns; turn++)
         {
-            if (BacklogDrainChecker.FindBacklog(world, patience) is { Length: > 0 } rest) return rest;
+            if (BacklogDrainChecker.FindBacklog(world, timeout) is { Length: > 0 } rest) return rest;
         }
 
         while (books.Deliveries.FindBehind(books.EventsOf(world.States)) is { } handler)
         {
             int handled = books.Deliveries.HandledCount;
-            if (!world.RunUntil(world.Queue.Now + patience + HandlerPause, () => books.Deliveries.HandledCount > handled))
+            if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, () => books.Deliveries.HandledCount > handled))
                 return $"LIVE a handler does not get its events (U11): {handler}: {Phases.Describe(world)}";
         }
 
@@ -61,14 +61,14 @@ internal static class ServiceLivenessChecker
 
     /// <summary>Waits for the calls that are pending now.</summary>
     /// <returns>A description of a call that does not end, or an empty string if all have ended.</returns>
-    public static string FindEndlessCall(SimulatedWorld world, TimeSpan patience)
+    public static string FindEndlessCall(SimulatedWorld world, TimeSpan timeout)
     {
         StateMachineChecker books = world.Machine!;
         List<PendingCall> calls = [.. books.Data.PendingCalls.All];
         while (calls.Count > 0)
         {
             bool HasEnded(PendingCall call) => books.Data.PendingCalls.Find(call.Id) is null || AwaitsUpdate(world, call);
-            if (!world.RunUntil(world.Queue.Now + patience + HandlerPause, () => calls.RemoveAll(HasEnded) > 0))
+            if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, () => calls.RemoveAll(HasEnded) > 0))
                 return $"LIVE a call does not end (U12): {calls[0].Message} {calls[0].Id.Key} of entry {calls[0].Id.Index}: {Phases.Describe(world)}";
         }
 
@@ -91,7 +91,7 @@ internal static class ServiceLivenessChecker
     /// Waits for the due timers to fire, and describes one that does not. Timers wait for handlers that are far behind (U14), so a handled event counts as
     /// progress. If the date steps back, a timer waits again.
     /// </summary>
-    private static string FindLateTimer(SimulatedWorld world, TimeSpan patience)
+    private static string FindLateTimer(SimulatedWorld world, TimeSpan timeout)
     {
         StateMachineChecker books = world.Machine!;
         ServiceTime time = TimeOf(world);
@@ -99,7 +99,7 @@ internal static class ServiceLivenessChecker
         {
             int handled = books.Deliveries.HandledCount;
             bool HasMoved() => !ReferenceEquals(books.Data.Timers.Find(timer.Key), timer) || books.Deliveries.HandledCount > handled || !timer.IsDueAt(TimeOf(world));
-            if (!world.RunUntil(world.Queue.Now + patience + HandlerPause, HasMoved))
+            if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, HasMoved))
                 return $"LIVE a timer does not fire (U10): {timer.Key} was due at {timer.Due}, and it is {time}: {Phases.Describe(world)}";
             time = time with { DateMs = Math.Min(time.DateMs, TimeOf(world).DateMs) };
         }
@@ -121,13 +121,13 @@ internal static class ServiceLivenessChecker
     /// <summary>
     /// Skips time to the last timer within reach. The skip is attached to a client's addition, so that the shrinker can write it into a scenario.
     /// </summary>
-    private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan patience)
+    private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan timeout)
     {
         StateMachineChecker books = world.Machine!;
         ServiceTime now = TimeOf(world);
         TimeSpan skip = books.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now)).LastOrDefault(left => left <= books.Own.TimeSkipMax);
         if (world.Clients is not [var client, ..] || skip <= TimeSpan.Zero) return;
         client.Begin(new OperationStep(client.Index, FirstOperation + turn, ClientFunction.Add, WorkloadPlan.CounterOf(0)) { TimeSkip = skip });
-        world.RunUntil(world.Queue.Now + patience, () => !client.IsBusy);
+        world.RunUntil(world.Queue.Now + timeout, () => !client.IsBusy);
     }
 }

@@ -96,9 +96,9 @@ internal sealed class OperationParser(RunPlan plan)
         bool throughNode = words.Skip("through");
         if (throughNode) words.Expect("node");
         int? via = words.Skip("via") ? words.Node(plan) : null;
-        TimeSpan? patience = words.Peek == "for" ? words.For() : null;
+        TimeSpan? timeout = words.Peek == "for" ? words.For() : null;
         words.End();
-        return step with { FromFollower = fromFollower, ThroughNode = throughNode, Via = via, Patience = patience };
+        return step with { FromFollower = fromFollower, ThroughNode = throughNode, Via = via, Timeout = timeout };
     }
 
     /// <summary>

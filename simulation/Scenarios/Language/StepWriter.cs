@@ -56,8 +56,8 @@ internal static class StepWriter
         HealStep => "heal",
         WireStep wire => $"{(wire.IsReset ? "reset" : "hang")} c{wire.Client}",
         MembershipStep members => $"members n{members.Node + 1}{string.Concat(members.Changes.Select(c => $" n{c.Node + 1} {c.Target.ToString().ToLowerInvariant()}"))}",
-        AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{For(adminRequest.Patience)}",
-        ReplaceStep replace => $"replace n{replace.Node + 1}{For(replace.Patience)}",
+        AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{For(adminRequest.Timeout)}",
+        ReplaceStep replace => $"replace n{replace.Node + 1}{For(replace.Timeout)}",
         WipeStep wipe => $"wipe n{wipe.Node + 1}{For(wipe.Down)}",
         ImageStep image => $"image n{image.Node + 1}",
         RollbackStep rollback => $"rollback n{rollback.Node + 1}{(rollback.IsPartial ? " but identity" : "")}{For(rollback.Down)}",
@@ -178,7 +178,7 @@ internal static class StepWriter
         if (step.FromFollower) text.Append(" from follower");
         if (step.ThroughNode) text.Append(" through node");
         if (step.Via is { } via) text.Append(CultureInfo.InvariantCulture, $" via n{via + 1}");
-        if (step.Patience is { } patience) text.Append(For(patience));
+        if (step.Timeout is { } timeout) text.Append(For(timeout));
         return text.ToString();
     }
 

@@ -17,5 +17,5 @@ internal enum AdminRequestVerb
 /// <param name="Node">The node that is asked.</param>
 /// <param name="Verb">The kind of admin request.</param>
 /// <param name="Changes">The nodes that the request is about. Only a membership change uses their target roles.</param>
-/// <param name="Patience">How long the node tries.</param>
-internal sealed record AdminRequestStep(int Node, AdminRequestVerb Verb, IReadOnlyList<MemberChange> Changes, TimeSpan Patience) : NodeStep(Node);
+/// <param name="Timeout">How long the node tries.</param>
+internal sealed record AdminRequestStep(int Node, AdminRequestVerb Verb, IReadOnlyList<MemberChange> Changes, TimeSpan Timeout) : NodeStep(Node);

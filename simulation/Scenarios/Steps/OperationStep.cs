@@ -41,7 +41,7 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
     public int? Via { get; init; }
 
     /// <summary>The time after which the client gives up on the operation, or null for the client's usual timeout.</summary>
-    public TimeSpan? Patience { get; init; }
+    public TimeSpan? Timeout { get; init; }
 
     /// <summary>The store action that a write or a scan represents. See <see cref="OfStore"/>.</summary>
     public StoreAction Store { get; private init; }

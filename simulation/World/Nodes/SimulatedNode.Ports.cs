@@ -138,8 +138,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
                 break;
             case RequestKind.Operation:
-                _conduct.Deadlines.OnOperation((ulong)number, Now + request.Patience);
-                _operations!.Submit(new HostOperation(request.Payload, request.Patience, (outcome, reply) => RespondToOperation(number, outcome, reply))
+                _conduct.Deadlines.OnOperation((ulong)number, Now + request.Timeout);
+                _operations!.Submit(new HostOperation(request.Payload, request.Timeout, (outcome, reply) => RespondToOperation(number, outcome, reply))
                 {
                     Fence = request.Fence,
                     CancelAfter = request.CancelAfter,
@@ -178,9 +178,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return isProposed;
     }
 
-    public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan patience, CallerMark? caller = null)
+    public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan timeout, CallerMark? caller = null)
     {
-        PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + patience, named) : Running.SubmitOrder(order, Now + patience);
+        PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + timeout, named) : Running.SubmitOrder(order, Now + timeout);
         _conduct!.OnAdminRequest(pending);
         _administration!.OnAdminRequest(pending);
         _world.AdminRequests.OnGiven(this, order, pending);

@@ -14,7 +14,7 @@ namespace DEngine.Core.Tests.Machines;
 /// <summary>Covers when a halt keeps n1 from being ready, depending on what the log records about n2 and n3.</summary>
 public sealed class HaltWatchTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(2);
     private static readonly Membership Members = new([new NodeId(1), new NodeId(2), new NodeId(3)]);
 
     private readonly StateMachineSet _set = new(store: null, new NamedStateMachine("till", new Till())) { Node = new NodeId(1) };
@@ -26,7 +26,7 @@ public sealed class HaltWatchTests : IDisposable
     public HaltWatchTests()
     {
         _set.OnMembers(Members);
-        _watch = new HaltWatch(_set, Patience);
+        _watch = new HaltWatch(_set, GracePeriod);
         for (uint node = 1; node <= 3; node++) Start(node, starts: 1);
     }
 
@@ -41,7 +41,7 @@ public sealed class HaltWatchTests : IDisposable
         Assert.False(IsReady());
         _watch.IsAnnounced = true;
         Assert.False(IsReady());
-        _now += 10 * Patience;
+        _now += 10 * GracePeriod;
         Assert.False(IsReady());
     }
 
@@ -67,7 +67,7 @@ public sealed class HaltWatchTests : IDisposable
         Assert.True(IsReady());
         Report(3, isHalted: true);
         Assert.True(IsReady());
-        _now += 10 * Patience;
+        _now += 10 * GracePeriod;
         Report(2, isHalted: false);
         Assert.True(IsReady());
     }
@@ -76,7 +76,7 @@ public sealed class HaltWatchTests : IDisposable
     public void A_node_that_halts_alone_while_it_runs_is_not_ready_once_the_others_could_have_reported()
     {
         HaltWhileRunning();
-        _now += Patience;
+        _now += GracePeriod;
         Assert.False(IsReady());
     }
 
@@ -86,7 +86,7 @@ public sealed class HaltWatchTests : IDisposable
         _down.Add(3);
         HaltWhileRunning();
         Report(2, isHalted: true);
-        _now += Patience;
+        _now += GracePeriod;
         Assert.True(IsReady());
         _down.Clear();
         Start(3, starts: 2);
@@ -109,7 +109,7 @@ public sealed class HaltWatchTests : IDisposable
         Assert.True(IsReady());
         ReplayAgreedState();
         Assert.True(IsReady());
-        _now += Patience;
+        _now += GracePeriod;
         Assert.True(IsReady());
     }
 
@@ -117,7 +117,7 @@ public sealed class HaltWatchTests : IDisposable
     public void A_peers_state_does_not_make_a_node_ready_whose_code_has_failed_in_its_replay()
     {
         FailInReplayAndTakePeersState();
-        _now += 100 * Patience;
+        _now += 100 * GracePeriod;
         Send(nameof(Sell));
         Assert.False(IsReady());
 
@@ -132,7 +132,7 @@ public sealed class HaltWatchTests : IDisposable
     public void A_node_that_halted_while_running_is_ready_again_with_a_peers_state()
     {
         HaltWhileRunning();
-        _now += Patience;
+        _now += GracePeriod;
         Assert.False(IsReady());
         TakePeersState();
         Assert.True(IsReady());

@@ -73,7 +73,7 @@ public sealed class AccessSurvivalTests
 
     private static async Task AssertKeptAsync(EmbeddedEngine engine, string token)
     {
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         IKeyValueClient app = engine.ClientWith(token);
         await app.PutAsync("own/k", "v");
         await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("read/k", "v").AsTask());

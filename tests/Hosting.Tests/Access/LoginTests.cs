@@ -85,7 +85,7 @@ public sealed class AuthenticationTests
 
         await cluster.StopNodeAsync(1);
         engine = await cluster.StartNodeAsync(1, options => options.Auth.TokenTtlSecs = 1);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         token = await engine.TokenOfAsync("app");
         await EngineCluster.UntilAsync(async () => await TryAsync(token) == ErrorCodes.Unauthenticated);
     }

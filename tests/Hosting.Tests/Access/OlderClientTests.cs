@@ -39,7 +39,7 @@ public sealed class OlderClientTests
     {
         private readonly Channel<string> _responses = Channel.CreateUnbounded<string>();
 
-        public Task<string> NextAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+        public Task<string> NextAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
         public void OnResult(in ClientResult result, ReadOnlySpan<byte> reply) => _responses.Writer.TryWrite($"{result.Status}");
 

@@ -62,7 +62,7 @@ public sealed class OutdatedUsersTests
     {
         await using var cluster = new EngineCluster(2, ReadEventually) { RequestTimeout = TimeSpan.FromSeconds(1) };
         for (int node = 1; node <= 2; node++) await cluster.StartNodeAsync(node);
-        await cluster.Any.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await cluster.Any.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await cluster.StopNodeAsync(2);
 
         Assert.Equal(ErrorCodes.NoLeader, await SecuredCluster.OutcomeOfAsync(() => cluster.Any.Client.Auth.GetUserAsync("app")));

@@ -26,7 +26,7 @@ public sealed class PasswordTests
         await cluster.StopNodeAsync(3);
         await LogInAllAsync(node: 1);
 
-        await (await cluster.StartNodeAsync(3)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await (await cluster.StartNodeAsync(3)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await LogInAllAsync(node: 3);
 
         async Task LogInAllAsync(int node)

@@ -37,8 +37,8 @@ internal static class SecuredCluster
     {
         Endpoints = [cluster.EndpointOf(node)],
         DiscoversMembers = false,
-        RequestTimeout = EngineCluster.Patience,
-        SilenceTimeout = EngineCluster.Patience,
+        RequestTimeout = EngineCluster.WaitLimit,
+        SilenceTimeout = EngineCluster.WaitLimit,
         User = user,
         Password = user is null ? null : password ?? PasswordOf(user),
     });

@@ -25,7 +25,7 @@ public sealed class BootstrapTests
     public async Task A_client_waits_for_its_own_cluster_and_writes_nothing_at_the_wiped_founder()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
-        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });
+        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.WaitLimit });
         await client.PutAsync("a", "1");
         await cluster.StopNodeAsync(3);
         await cluster.StopNodeAsync(1);

@@ -24,7 +24,7 @@ public sealed class OtherClusterTests
         Assert.Equal("other_cluster", (await own.GetStatusAsync()).Standing);
         Directory.Delete(Path.Combine(cluster.OptionsOf(3).Cluster.DbRootDir, "3"), recursive: true);
         await cluster.StartNodeAsync(3);
-        await own.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await own.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal("1", (await own.Client.GetAsync("a"))?.ValueText);
     }
 
@@ -43,11 +43,11 @@ public sealed class OtherClusterTests
     private static async Task FormBothAsync(EngineCluster cluster, List<ClusterMember> others)
     {
         EmbeddedEngine alone = await cluster.StartNodeAsync(1, options => options.Cluster.InitialCluster = [options.Cluster.InitialCluster[0]]);
-        await alone.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await alone.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await alone.Client.PutAsync("a", "1");
         await cluster.StopNodeAsync(1);
         foreach (int node in (int[])[2, 3]) await cluster.StartNodeAsync(node, options => options.Cluster.InitialCluster = others);
-        foreach (int node in (int[])[2, 3]) await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        foreach (int node in (int[])[2, 3]) await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
     private static Task UntilStandingAsync(EmbeddedEngine engine, string standing) =>

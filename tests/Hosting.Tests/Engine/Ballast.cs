@@ -46,7 +46,7 @@ internal sealed class Ballast(ManualResetEventSlim? mayFinish = null, Action? on
 
         public void Read(ReadOnlySpan<byte> piece)
         {
-            if (++_read == HeldPiece) mayFinish?.Wait(EngineCluster.Patience);
+            if (++_read == HeldPiece) mayFinish?.Wait(EngineCluster.WaitLimit);
         }
 
         public void Dispose()

@@ -14,7 +14,7 @@ namespace DEngine.Hosting.Tests.Engine;
 internal sealed class EngineCluster : IAsyncDisposable
 {
     /// <summary>The timeout for anything that happens on its own. It is generous, since tests share the machine.</summary>
-    public static readonly TimeSpan Patience = Waiting.Limit;
+    public static readonly TimeSpan WaitLimit = Waiting.Limit;
 
     private static int _nextPort = Random.Shared.Next(10_000);
 
@@ -77,7 +77,7 @@ internal sealed class EngineCluster : IAsyncDisposable
         try
         {
             for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
-            foreach (EmbeddedEngine engine in cluster.Running) await engine.WaitReadyAsync().WaitAsync(Patience);
+            foreach (EmbeddedEngine engine in cluster.Running) await engine.WaitReadyAsync().WaitAsync(WaitLimit);
             return cluster;
         }
         catch
@@ -110,7 +110,7 @@ internal sealed class EngineCluster : IAsyncDisposable
     {
         EmbeddedEngine engine = Engines[node - 1]!;
         Engines[node - 1] = null;
-        await engine.StopAsync().WaitAsync(Patience);
+        await engine.StopAsync().WaitAsync(WaitLimit);
     }
 
     public DEngineOptions OptionsOf(int node)
@@ -151,7 +151,7 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Running.Select(engine => engine.StopAsync())).WaitAsync(Patience);
+        await Task.WhenAll(Running.Select(engine => engine.StopAsync())).WaitAsync(WaitLimit);
         _directory.Delete(recursive: true);
     }
 

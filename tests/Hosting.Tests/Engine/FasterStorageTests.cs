@@ -26,7 +26,7 @@ public sealed class FasterStorageTests
         await Assert.ThrowsAsync<NotReadyException>(async () => await client.GetAsync("a", ReadConsistency.Eventual));
         await Assert.ThrowsAsync<NotReadyException>(async () => await client.ScanAsync("", consistency: ReadConsistency.Eventual));
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(["a=2"], (await again.Client.ScanAsync("")).Entries.Select(entry => $"{entry.KeyText}={entry.ValueText}"));
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("log on FASTER in ", StringComparison.Ordinal)
             && line.Contains("state on FASTER", StringComparison.Ordinal));
@@ -72,7 +72,7 @@ public sealed class FasterStorageTests
         await Waiting.UntilAsync(() => cluster.Any.Metrics.FirstIndex > 1);
         await cluster.StopNodeAsync(1);
         EmbeddedEngine again = await cluster.StartNodeAsync(1, options => options.Storage.StateMachine = after);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(Keys, (await again.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
     }
 
@@ -89,7 +89,7 @@ public sealed class FasterStorageTests
         Assert.Contains("set storage.log", rejected.Message, StringComparison.Ordinal);
 
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal("1", (await again.Client.GetAsync("a"))?.ValueText);
     }
 
@@ -115,5 +115,5 @@ public sealed class FasterStorageTests
         options.Storage = new StorageOptions { Log = LogStorageKind.Faster, StateMachine = StateMachineKind.Faster };
 
     private static async Task PutAsync(EngineCluster cluster, string value) =>
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.WaitLimit);
 }

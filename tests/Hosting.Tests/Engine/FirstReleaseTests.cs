@@ -20,8 +20,8 @@ public sealed class FirstReleaseTests
     [Fact]
     public async Task A_program_with_the_old_members_runs()
     {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        CancellationToken token = patience.Token;
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        CancellationToken token = timeout.Token;
         await using var cluster = new EngineCluster(1);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => EmbeddedEngine.StartAsync(cluster.OptionsOf(1), cancellation: Cancelled));
         await using EmbeddedEngine engine = await EmbeddedEngine.StartAsync(ConfigurationLoader.Check(cluster.OptionsOf(1)), cancellation: token);

@@ -14,7 +14,7 @@ public sealed partial class HostCodeTests
     {
         using var goOn = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1);
-        cluster.Loggers.OnLine = _ => goOn.Wait(2 * EngineCluster.Patience);
+        cluster.Loggers.OnLine = _ => goOn.Wait(2 * EngineCluster.WaitLimit);
         try
         {
             EmbeddedEngine engine = await cluster.StartNodeAsync(1);
@@ -34,7 +34,7 @@ public sealed partial class HostCodeTests
     public async Task Lines_beyond_the_queues_limit_are_dropped_and_counted()
     {
         using var goOn = new ManualResetEventSlim();
-        using var recorded = new RecordingLoggers { OnLine = _ => goOn.Wait(EngineCluster.Patience) };
+        using var recorded = new RecordingLoggers { OnLine = _ => goOn.Wait(EngineCluster.WaitLimit) };
         using var loggers = new SafeLoggerFactory(recorded);
         ILogger log = loggers.CreateLogger("test");
         for (int i = 1; i <= 5000; i++) Line(log, i);
@@ -60,11 +60,11 @@ public sealed partial class HostCodeTests
         listener.SetMeasurementEventCallback<double>((_, _, _, _) =>
         {
             reached.TrySetResult();
-            goOn.Task.Wait(2 * EngineCluster.Patience);
+            goOn.Task.Wait(2 * EngineCluster.WaitLimit);
         });
         listener.Start();
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Cluster.NodeId = options.Cluster.InitialCluster[0].Id = Node);
-        await reached.Task.WaitAsync(EngineCluster.Patience);
+        await reached.Task.WaitAsync(EngineCluster.WaitLimit);
         for (int i = 0; i < 3; i++) await cluster.Any.Client.PutAsync("a", $"{i}");
         goOn.SetResult();
         Assert.Equal("2", (await cluster.Any.Client.GetAsync("a"))?.ValueText);
@@ -74,8 +74,8 @@ public sealed partial class HostCodeTests
     public async Task An_apply_that_blocks_the_loop_is_logged_with_its_entry_before_and_after_it_returns()
     {
         using var goOn = new ManualResetEventSlim();
-        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
-        cluster.StateMachines["bank"] = () => new BlockingMachine(() => goOn.Wait(EngineCluster.Patience));
+        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.WaitLimit };
+        cluster.StateMachines["bank"] = () => new BlockingMachine(() => goOn.Wait(EngineCluster.WaitLimit));
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         long before = await engine.Client.PutAsync("a", "1");
 
@@ -93,7 +93,7 @@ public sealed partial class HostCodeTests
     public async Task A_version_raise_that_blocks_the_loop_is_logged_with_its_state_machine()
     {
         using var goOn = new ManualResetEventSlim();
-        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
+        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.WaitLimit };
         cluster.StateMachines["till"] = () => new SlowToRaise(version: 1, goOn);
         await (await cluster.StartNodeAsync(1)).Service("till").SendAsync(new Sell());
         await cluster.StopNodeAsync(1);
@@ -123,6 +123,6 @@ public sealed partial class HostCodeTests
             AddCommand<Sell, int>((sold, _, _) => (sold + 1, sold + 1));
         }
 
-        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context) => _goOn.Wait(EngineCluster.Patience) ? state : 0;
+        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context) => _goOn.Wait(EngineCluster.WaitLimit) ? state : 0;
     }
 }

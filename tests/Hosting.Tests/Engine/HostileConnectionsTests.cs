@@ -44,7 +44,7 @@ public sealed class HostileConnectionsTests
             attacks.Add(SendAsync(target, [.. Hello(ConnectionRole.Client, "dengine"), .. PeerFrame()]));
         }
 
-        await Task.WhenAll(attacks).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(attacks).WaitAsync(EngineCluster.WaitLimit);
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             await engine.Client.PutAsync($"after{engine.NodeId}", "1");
@@ -190,7 +190,7 @@ public sealed class HostileConnectionsTests
 
         public async Task<ulong> NextAsync(CommandStatus expected)
         {
-            (ulong id, CommandStatus status) = await _results.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+            (ulong id, CommandStatus status) = await _results.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
             Assert.Equal(expected, status);
             return id;
         }

@@ -20,7 +20,7 @@ public sealed class LeadershipTests
             Assert.Contains(cluster.Running, engine => engine.IsLeader);
             await cluster.Any.Client.PutAsync($"after{round}", "1");
             EmbeddedEngine back = await cluster.StartNodeAsync(stopped);
-            await back.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await back.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         }
 
         Assert.Equal(6, (await cluster.Any.Client.ScanAsync("")).Entries.Count);
@@ -63,8 +63,8 @@ public sealed class LeadershipTests
         var seen = new ConcurrentQueue<LeaderChange>();
         EmbeddedEngine watched = cluster.Running.First(engine => engine != leader && engine != target);
         watched.LeaderChanged += (_, change) => seen.Enqueue(change);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        Task<LeaderInfo> told = FirstOfAsync(watched, change => change.Leader?.NodeId == target.NodeId, patience.Token);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        Task<LeaderInfo> told = FirstOfAsync(watched, change => change.Leader?.NodeId == target.NodeId, timeout.Token);
 
         await leader.TransferLeadershipAsync(target.NodeId);
         LeaderInfo now = await told;

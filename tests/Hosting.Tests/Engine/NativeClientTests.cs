@@ -45,11 +45,11 @@ public sealed class NativeClientTests
             await cluster.StopNodeAsync(node);
             await Waiting.UntilAsync(() => Volatile.Read(ref acknowledged) >= before + 20 || counting.IsCompleted);
             await cluster.StartNodeAsync(node);
-            await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         }
 
         await done.CancelAsync();
-        await counting.WaitAsync(EngineCluster.Patience);
+        await counting.WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal($"{acknowledged}", (await client.GetAsync("counter"))!.Value.ValueText);
     }
 
@@ -58,9 +58,9 @@ public sealed class NativeClientTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await using DEngineClient client = DEngineClient.Connect(cluster.EndpointOf(1));
-        await Task.WhenAll(Enumerable.Range(0, 3000).Select(i => client.PutAsync($"k{i}", $"{i}").AsTask())).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(Enumerable.Range(0, 3000).Select(i => client.PutAsync($"k{i}", $"{i}").AsTask())).WaitAsync(EngineCluster.WaitLimit);
         KeyValueEntry?[] read = await Task.WhenAll(Enumerable.Range(0, 3000).Select(i => client.GetAsync($"k{i}").AsTask()))
-            .WaitAsync(EngineCluster.Patience);
+            .WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(Enumerable.Range(0, 3000).Select(i => $"{i}"), read.Select(entry => entry!.Value.ValueText));
     }
 

@@ -18,7 +18,7 @@ public sealed class OneNodeTests
 
         await cluster.StopNodeAsync(1);
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         ScanPage page = await again.Client.ScanAsync("");
         Assert.Equal(["a=2", "c=3"], page.Entries.Select(entry => $"{entry.KeyText}={entry.ValueText}"));
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.StartsWith("[Node 1] Recovered: term ", StringComparison.Ordinal));
@@ -31,7 +31,7 @@ public sealed class OneNodeTests
         await cluster.Any.Client.PutAsync("a", "1");
         await cluster.StopNodeAsync(1);
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Null(await again.Client.GetAsync("a"));
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("storage.log: the in-memory log loses", StringComparison.Ordinal));
     }

@@ -10,7 +10,7 @@ public sealed class OwnLogStorageTests
     public async Task A_cluster_runs_on_the_hosts_logs_through_snapshots_and_restarts()
     {
         MemoryLog[] logs = [new(), new(), new()];
-        EngineServices services = new() { LogStorage = node => logs[node.NodeId - 1], RequestTimeout = EngineCluster.Patience };
+        EngineServices services = new() { LogStorage = node => logs[node.NodeId - 1], RequestTimeout = EngineCluster.WaitLimit };
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, services, options =>
             (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (100, 1));
         await cluster.StopNodeAsync(3);

@@ -15,7 +15,7 @@ public sealed class PortZeroTests : IDisposable
         foreach (string? before in new[] { null, "value" })
         {
             await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(_directory.FullName, new EngineServices { LoggerFactory = loggers });
-            LeaderInfo leader = await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            LeaderInfo leader = await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
             Assert.Equal(engine.Options.Cluster.ListenAddress, leader.Address);
             Assert.Equal(leader.Address, Assert.Single((await engine.GetStatusAsync()).Members).Address);
 
@@ -33,6 +33,6 @@ public sealed class PortZeroTests : IDisposable
         EmbeddedEngine first = await EmbeddedEngine.StartInDirectoryAsync(_directory.FullName);
         await first.StopAsync();
         await using EmbeddedEngine second = await EmbeddedEngine.StartAsync(first.Options);
-        Assert.Equal(second.Options.Cluster.ListenAddress, (await second.WaitReadyAsync().WaitAsync(EngineCluster.Patience)).Address);
+        Assert.Equal(second.Options.Cluster.ListenAddress, (await second.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit)).Address);
     }
 }

@@ -24,7 +24,7 @@ public sealed class ReadinessTests
         int follower = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
         await cluster.StopNodeAsync(follower);
         Dictionary<string, byte[]> image = RecoveryTests.FilesOf(cluster, follower);
-        await (await cluster.StartNodeAsync(follower)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await (await cluster.StartNodeAsync(follower)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await cluster.StopNodeAsync(follower);
         RecoveryTests.PutBack(cluster, follower, image);
         EmbeddedEngine older = await cluster.StartNodeAsync(follower);
@@ -62,20 +62,20 @@ public sealed class ReadinessTests
         {
             cluster.StateMachines["blocking"] = () => new BlockingMachine(() =>
             {
-                if (node == blocked && reached.TrySetResult()) goOn.Wait(EngineCluster.Patience);
+                if (node == blocked && reached.TrySetResult()) goOn.Wait(EngineCluster.WaitLimit);
             });
             await cluster.StartNodeAsync(node);
         }
 
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine follower = cluster.Running.First(engine => engine != leader);
-        await follower.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await follower.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         blocked = follower.NodeId;
         await leader.StateMachine<BlockingMachine>().ProposeAsync(1);
-        await reached.Task.WaitAsync(EngineCluster.Patience);
+        await reached.Task.WaitAsync(EngineCluster.WaitLimit);
         Readiness behind = await follower.GetReadinessAsync();
         goOn.Set();
         Assert.Contains("has not caught up", behind.Reason, StringComparison.Ordinal);
-        await follower.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await follower.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 }

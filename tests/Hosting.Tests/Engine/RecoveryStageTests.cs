@@ -34,7 +34,7 @@ public sealed class RecoveryStageTests
         Assert.Matches(Builds, told[^1]);
         Assert.All(told, text => Assert.DoesNotContain("dengine ", text, StringComparison.Ordinal));
         mayFinish.Set();
-        await empty.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await empty.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class RecoveryStageTests
         await EngineCluster.UntilAsync(async () => cluster.Running.FirstOrDefault(engine => engine.IsLeader) is { } leader
             && (await leader.GetStatusAsync()).Members.Single(member => member.Id == node).CatchUpStage == "builds_state");
         mayFinish.Set();
-        await behind.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await behind.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Theory]
@@ -120,7 +120,7 @@ public sealed class RecoveryStageTests
         Assert.Contains("has lost entries that it acknowledged", reason, StringComparison.Ordinal);
         Assert.DoesNotContain("waiting for a leader", reason, StringComparison.Ordinal);
         mayFinish.Set();
-        await back.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await back.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Fact]
@@ -189,7 +189,7 @@ public sealed class RecoveryStageTests
         var cluster = new EngineCluster(3, SavesEarly + configure);
         for (int node = 1; node <= 3; node++) await StartNodeAsync(cluster, node, new Ballast());
         await ProposeAsync(await cluster.LeaderAsync());
-        foreach (EmbeddedEngine engine in cluster.Running) await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        foreach (EmbeddedEngine engine in cluster.Running) await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return cluster;
     }
 

@@ -22,7 +22,7 @@ public sealed class RecoveryTests
         PutBack(cluster, 1, killed);
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         Assert.False(again.Metrics.IsRecovering);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(Keys, (await again.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
     }
 
@@ -35,7 +35,7 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         Assert.False(again.Metrics.IsRecovering);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(Keys, (await again.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
     }
 
@@ -84,7 +84,7 @@ public sealed class RecoveryTests
         Assert.Equal(rejected.Message, (await first.GetReadinessAsync()).Reason);
 
         EmbeddedEngine third = await cluster.StartNodeAsync(3);
-        await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await third.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await Waiting.UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
         Assert.Contains(cluster.Running, engine => engine.Metrics.LossesAccepted > 0);
         Assert.Equal(Keys, (await third.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
@@ -103,7 +103,7 @@ public sealed class RecoveryTests
         await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("dengine accept-loss", StringComparison.Ordinal)));
         await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.IsMajorityLost));
         foreach (EmbeddedEngine engine in cluster.Running) await engine.AcceptLossAsync([3]);
-        await cluster.Any.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await cluster.Any.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await Waiting.UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
         await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Any.AcceptLossAsync());
         await cluster.Any.Client.PutAsync("one more", "1");
@@ -126,7 +126,7 @@ public sealed class RecoveryTests
         await Assert.ThrowsAsync<InvalidRequestException>(() => waiting.AcceptLossAsync());
         LossAcceptance accepted = await waiting.AcceptLossAsync([3]);
         Assert.Equal((2u, accepted.LongestNodeId == 2), (accepted.NodeId, accepted.LongestIndex == accepted.LastIndex));
-        await waiting.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await waiting.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Empty((await waiting.GetStatusAsync()).MissingMembers);
     }
 
@@ -145,7 +145,7 @@ public sealed class RecoveryTests
         await File.WriteAllBytesAsync(log, bytes);
         EmbeddedEngine repaired = await cluster.StartNodeAsync(follower);
         Assert.Equal((1, false, false), (repaired.Metrics.LogRepairs, repaired.Metrics.WasDamaged, repaired.Metrics.IsRecovering));
-        await repaired.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await repaired.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await cluster.StopNodeAsync(follower);
 
         bytes = await File.ReadAllBytesAsync(log);
@@ -172,7 +172,7 @@ public sealed class RecoveryTests
     }
 
     private static async Task PutAsync(EngineCluster cluster) =>
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", $"value {i}").AsTask())).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", $"value {i}").AsTask())).WaitAsync(EngineCluster.WaitLimit);
 
     private static string DirectoryOf(EngineCluster cluster, int node) => Path.Combine(cluster.OptionsOf(node).Cluster.DbRootDir, $"{node}");
 

@@ -49,7 +49,7 @@ public sealed class RemoteHostTests : IDisposable
         Reload(host, "no endpoint");
         await UntilLoggedAsync("keeps its previous settings");
         Reload(host, $"{cluster.EndpointOf(1)},requestTimeout=60s,user=app,password=another");
-        Assert.Equal("3", (await view.WaitForAsync(await store.PutAsync("own/a", "3")).AsTask().WaitAsync(EngineCluster.Patience))["a"]);
+        Assert.Equal("3", (await view.WaitForAsync(await store.PutAsync("own/a", "3")).AsTask().WaitAsync(EngineCluster.WaitLimit))["a"]);
 
         await Assert.ThrowsAsync<PermissionDeniedException>(() => store.PutAsync("other", "1").AsTask());
         Reload(host, ConnectionStringFor(cluster, "root"));
@@ -66,7 +66,7 @@ public sealed class RemoteHostTests : IDisposable
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(services => services.AddDEngine(options => options.Cluster = cluster.OptionsOf(1).Cluster));
-        await Assert.ThrowsAsync<NotReadyException>(() => host.Services.GetRequiredService<IKeyValueClient>().OpenJsonViewAsync<int>("n/").AsTask().WaitAsync(EngineCluster.Patience));
+        await Assert.ThrowsAsync<NotReadyException>(() => host.Services.GetRequiredService<IKeyValueClient>().OpenJsonViewAsync<int>("n/").AsTask().WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -101,10 +101,10 @@ public sealed class RemoteHostTests : IDisposable
         Task starting = host.StartAsync();
         await UntilLoggedAsync("The view of \"n/\" encountered an error");
         await cluster.StartNodeAsync(1);
-        await starting.WaitAsync(EngineCluster.Patience);
+        await starting.WaitAsync(EngineCluster.WaitLimit);
 
         KeyValueEntry own = (await cluster.Any.Client.GetAsync("n/own"))!.Value;
-        Assert.Equal(7, (await host.Services.GetRequiredKeyedService<KeyView<int>>("n/").WaitForAsync(own.Revision).AsTask().WaitAsync(EngineCluster.Patience))["own"]);
+        Assert.Equal(7, (await host.Services.GetRequiredKeyedService<KeyView<int>>("n/").WaitForAsync(own.Revision).AsTask().WaitAsync(EngineCluster.WaitLimit))["own"]);
         Assert.Contains("FromKeyedServices", Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<KeyView<int>>).Message, StringComparison.Ordinal);
         await cluster.Any.Client.PutAsync("m/bad", "no number");
         await UntilLoggedAsync("m/bad");

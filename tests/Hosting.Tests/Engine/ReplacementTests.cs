@@ -37,7 +37,7 @@ public sealed class ReplacementTests
         // The replaced node's vote counts again, and is needed once the third node stops.
         uint third = cluster.Running.First(engine => engine != leader && engine != back).NodeId;
         await cluster.StopNodeAsync((int)third);
-        await back.Client.PutAsync("b", "2").AsTask().WaitAsync(EngineCluster.Patience);
+        await back.Client.PutAsync("b", "2").AsTask().WaitAsync(EngineCluster.WaitLimit);
     }
 
     private static async Task<string> StatusOfAsync(EmbeddedEngine leader, uint node) =>

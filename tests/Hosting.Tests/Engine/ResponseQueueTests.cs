@@ -15,7 +15,7 @@ public sealed class ResponseQueueTests
         var queue = new ResponseQueue();
         var second = new TaskCompletionSource();
         var first = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        queue.Add(new TestResponse(() => first.SetResult(second.Task.Wait(EngineCluster.Patience))));
+        queue.Add(new TestResponse(() => first.SetResult(second.Task.Wait(EngineCluster.WaitLimit))));
         queue.Add(new TestResponse(second.SetResult));
         queue.Flush();
         Assert.True(await first.Task);
@@ -24,7 +24,7 @@ public sealed class ResponseQueueTests
     [Fact]
     public async Task A_caller_without_a_context_of_its_own_does_not_get_that_of_the_one_before()
     {
-        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.WaitLimit });
         IKeyValueClient client = (await cluster.WaitForLeaderAsync()).Client;
         int[] found = await Task.Run(() =>
         {
@@ -74,7 +74,7 @@ public sealed class ResponseQueueTests
         public IStateCapture Capture()
         {
             if (_applied > 0 && !WasCompleted.Task.IsCompleted)
-                WasCompleted.SetResult(SpinWait.SpinUntil(() => Volatile.Read(ref _responded) == _applied, EngineCluster.Patience));
+                WasCompleted.SetResult(SpinWait.SpinUntil(() => Volatile.Read(ref _responded) == _applied, EngineCluster.WaitLimit));
             return this;
         }
 

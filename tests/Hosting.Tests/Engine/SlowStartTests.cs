@@ -16,7 +16,7 @@ public sealed class SlowStartTests
         var handed = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using (EmbeddedEngine before = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), Services()))
         {
-            await before.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await before.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
             await before.StateMachine<BlockingMachine>().ProposeAsync(1);
         }
 
@@ -25,7 +25,7 @@ public sealed class SlowStartTests
         using var other = new TcpClient();
         try
         {
-            await isHeld.Task.WaitAsync(EngineCluster.Patience);
+            await isHeld.Task.WaitAsync(EngineCluster.WaitLimit);
             await other.ConnectAsync(IPAddress.Loopback, cluster.PortOf(1));
             await other.Client.SendAsync("GET /get?key=a HTTP/1.1\r\n\r\n"u8.ToArray());
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{cluster.PortOf(1)}") };
@@ -40,7 +40,7 @@ public sealed class SlowStartTests
         }
 
         await using EmbeddedEngine engine = await starting;
-        using Socket kept = await handed.Task.WaitAsync(EngineCluster.Patience);
+        using Socket kept = await handed.Task.WaitAsync(EngineCluster.WaitLimit);
         byte[] request = new byte[8];
         await kept.ReceiveAsync(request);
         Assert.Equal("GET /get"u8, request);

@@ -44,12 +44,12 @@ public sealed class SnapshotTests
         await Waiting.UntilAsync(() => cluster.Any.Metrics.FirstIndex > 1);
         await cluster.StopNodeAsync(1);
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
-        await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await again.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.True(again.Metrics.FirstIndex > 1 && again.Metrics.SnapshotBytes > 0);
         Assert.Equal(Keys, (await again.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
         await again.Client.PutAsync("one more", "1");
     }
 
     private static async Task PutAsync(EngineCluster cluster, string value) =>
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.WaitLimit);
 }

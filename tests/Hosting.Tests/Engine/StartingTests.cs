@@ -69,7 +69,7 @@ public sealed class StartingTests
         using var browser = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await browser.ConnectAsync(IPAddress.Loopback, cluster.PortOf(1));
         await browser.SendAsync("GET /healthz HTTP/1.1\r\n"u8.ToArray());
-        using Socket socket = await handed.Task.WaitAsync(EngineCluster.Patience);
+        using Socket socket = await handed.Task.WaitAsync(EngineCluster.WaitLimit);
         byte[] buffer = new byte[100];
         int count = await socket.ReceiveAsync(buffer);
         Assert.StartsWith("GET /", System.Text.Encoding.ASCII.GetString(buffer, 0, count), StringComparison.Ordinal);
@@ -83,7 +83,7 @@ public sealed class StartingTests
         port.Start();
         using var silent = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await silent.ConnectAsync(listener.LocalEndPoint!);
-        Assert.Equal(0, await silent.ReceiveAsync(new byte[1]).WaitAsync(EngineCluster.Patience));
+        Assert.Equal(0, await silent.ReceiveAsync(new byte[1]).WaitAsync(EngineCluster.WaitLimit));
         await port.DisposeAsync();
     }
 
@@ -108,7 +108,7 @@ public sealed class StartingTests
 
         await host.StartAsync();
         EmbeddedEngine engine = host.Services.GetRequiredService<EmbeddedEngine>();
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await client.PutAsync("a", "1");
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
         await EngineCluster.UntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);

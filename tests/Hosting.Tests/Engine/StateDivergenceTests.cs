@@ -15,7 +15,7 @@ public sealed class StateDivergenceTests
         EmbeddedEngine wrong = cluster.Running.First(engine => engine != leader);
         await TurnAsync(wrong, "k");
         await DropAsync(leader, "k");
-        await wrong.Completion.WaitAsync(EngineCluster.Patience);
+        await wrong.Completion.WaitAsync(EngineCluster.WaitLimit);
         StateDivergedException reason = Assert.IsType<StateDivergedException>(await NodeWatch.TakeAsync(cluster.Fatal));
         Assert.StartsWith($"The state of node {wrong.NodeId} has diverged from the majority", reason.Message, StringComparison.Ordinal);
         Assert.Contains($"node {wrong.NodeId}", reason.Message, StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class ThreeNodesTests
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         foreach (EmbeddedEngine engine in cluster.Running)
         {
-            await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
             ScanPage page = await engine.Client.ScanAsync("");
             Assert.Equal(100, page.Entries.Count);
             Assert.False(page.More);

@@ -17,9 +17,9 @@ public sealed class UnforeseenTests
         for (int incarnation = 1; incarnation <= 2; incarnation++)
         {
             EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
-            await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
             await engine.Client.PutAsync("life", $"{incarnation}");
-            await engine.StopAsync().WaitAsync(EngineCluster.Patience);
+            await engine.StopAsync().WaitAsync(EngineCluster.WaitLimit);
             Assert.True(engine.Completion.IsCompletedSuccessfully);
         }
     }
@@ -48,8 +48,8 @@ public sealed class UnforeseenTests
             disposed.TrySetResult();
         };
         await cluster.StartNodeAsync(2);
-        await engine.Completion.WaitAsync(EngineCluster.Patience);
-        await disposed.Task.WaitAsync(EngineCluster.Patience);
+        await engine.Completion.WaitAsync(EngineCluster.WaitLimit);
+        await disposed.Task.WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Fact]
@@ -82,8 +82,8 @@ public sealed class UnforeseenTests
         Task<long> write = client.PutAsync("a", "1").AsTask();
         Task<KeyValueEntry?> read = client.GetAsync("a").AsTask();
         client.Fail(new InvalidOperationException("for the test"));
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => write.WaitAsync(EngineCluster.Patience));
-        await Assert.ThrowsAsync<NotReadyException>(() => read.WaitAsync(EngineCluster.Patience));
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => write.WaitAsync(EngineCluster.WaitLimit));
+        await Assert.ThrowsAsync<NotReadyException>(() => read.WaitAsync(EngineCluster.WaitLimit));
         NotReadyException later = await Assert.ThrowsAsync<NotReadyException>(async () => await client.GetAsync("a"));
         Assert.Contains("for the test", later.Message, StringComparison.Ordinal);
     }

@@ -215,7 +215,7 @@ public sealed class ChangeTests
         await cluster.StopNodeAsync(node);
         cluster.StateMachines[Name] = code;
         EmbeddedEngine engine = await cluster.StartNodeAsync(node);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return engine;
     }
 

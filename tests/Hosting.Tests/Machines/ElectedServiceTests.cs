@@ -32,9 +32,9 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     [Fact]
     public async Task A_stop_hands_over_only_after_the_service_has_ended_and_the_service_can_write_until_then()
     {
-        Billing first = await StartTwoAsync(EngineCluster.Patience);
+        Billing first = await StartTwoAsync(EngineCluster.WaitLimit);
         Task stopping = _hosts[0].StopAsync();
-        await first.Cancelled.WaitAsync(EngineCluster.Patience);
+        await first.Cancelled.WaitAsync(EngineCluster.WaitLimit);
         long put = await first.Store.PutAsync("owner", "first");
         Assert.True((await first.Store.CompareAndSwapAsync("owner", "first", "still")).Succeeded);
         Assert.False((await first.Store.PutIfAbsentAsync("owner", "again")).Succeeded);
@@ -44,7 +44,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         Assert.Equal(0, _started.Reader.Count);
 
         first.End();
-        await stopping.WaitAsync(EngineCluster.Patience);
+        await stopping.WaitAsync(EngineCluster.WaitLimit);
         Assert.True((await NextAsync()).FencingNumber > first.FencingNumber);
     }
 
@@ -61,10 +61,10 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         ];
         foreach (Func<Task> write in writes) await Assert.ThrowsAsync<NoLeaderException>(write);
         Assert.Null(await first.Store.GetAsync("owner"));
-        await (await first.Store.LockAsync("lock").AsTask().WaitAsync(EngineCluster.Patience)).DisposeAsync();
+        await (await first.Store.LockAsync("lock").AsTask().WaitAsync(EngineCluster.WaitLimit)).DisposeAsync();
         await _hosts[0].Services.GetRequiredService<IKeyValueClient>().PutAsync("not of the service", "");
 
-        await first.Cancelled.WaitAsync(EngineCluster.Patience);
+        await first.Cancelled.WaitAsync(EngineCluster.WaitLimit);
         await (await NextAsync()).Store.PutAsync("owner", "second");
         await UntilHealthAsync(HealthStatus.Unhealthy);
         await UntilCandidatesAsync(1);
@@ -90,7 +90,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         Billing service = await NextAsync();
         Assert.Equal(isOwn, hasWarned);
         _hosts[0].Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await service.Cancelled.WaitAsync(EngineCluster.Patience);
+        await service.Cancelled.WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Fact]
@@ -105,12 +105,12 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     [Fact]
     public async Task Another_application_has_its_own_election()
     {
-        await StartTwoAsync(EngineCluster.Patience);
-        await StartAsync("warehouse", EngineCluster.Patience);
+        await StartTwoAsync(EngineCluster.WaitLimit);
+        await StartAsync("warehouse", EngineCluster.WaitLimit);
         Assert.NotNull(await NextAsync());
     }
 
-    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     private Task UntilCandidatesAsync(int count) => EngineCluster.UntilAsync(async () => (await Store.ScanAsync("leaders/shop/")).Entries.Count == count);
 

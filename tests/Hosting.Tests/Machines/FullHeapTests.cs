@@ -71,7 +71,7 @@ public sealed class FullHeapTests
     private static async Task LeadAsync(EmbeddedEngine engine)
     {
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => engine.TransferLeadershipAsync(1)) is null && engine.IsLeader);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
     /// <summary>Two voters agree only if the follower has applied every command without halting.</summary>

@@ -19,7 +19,7 @@ public sealed class HeldHandlersTests
     {
         await using var cluster = new EngineCluster(1);
         using var backup = new MemoryStream();
-        using (IHost held = await StartAsync(cluster, isHeld: true, patience: TimeSpan.FromMilliseconds(1)))
+        using (IHost held = await StartAsync(cluster, isHeld: true, timeout: TimeSpan.FromMilliseconds(1)))
         {
             EmbeddedEngine engine = held.Services.GetRequiredService<EmbeddedEngine>();
             await engine.Service(Name).SendAsync(new Order());
@@ -47,17 +47,17 @@ public sealed class HeldHandlersTests
         await restored.UntilLoggedAsync("The pause counts toward GiveUpAfter");
 
         // The pause counts toward GiveUpAfter, so the call needs a longer timeout if it is still to be made.
-        using IHost free = await StartAsync(restored, isHeld: false, patience: TimeSpan.FromDays(1));
+        using IHost free = await StartAsync(restored, isHeld: false, timeout: TimeSpan.FromDays(1));
         await EngineCluster.UntilAsync(() => _world.ToHashSet().SetEquals(["call", "event", "leader"]));
         IServiceClient shop = free.Services.GetRequiredService<EmbeddedEngine>().Service(Name);
         await EngineCluster.UntilAsync(async () => await shop.QueryAsync(new Notes()) is "timerAnswered" or "Answeredtimer");
         await free.StopAsync();
     }
 
-    private async Task<IHost> StartAsync(EngineCluster cluster, bool isHeld, TimeSpan patience)
+    private async Task<IHost> StartAsync(EngineCluster cluster, bool isHeld, TimeSpan timeout)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<Microsoft.Extensions.Logging.ILoggerFactory>(cluster.Loggers).AddSingleton(_world).AddSingleton(new Terms(patience));
+        builder.Services.AddSingleton<Microsoft.Extensions.Logging.ILoggerFactory>(cluster.Loggers).AddSingleton(_world).AddSingleton(new Terms(timeout));
         builder.Services.AddDEngine(options => (options.Cluster, options.Handlers) = (cluster.OptionsOf(1).Cluster, new HandlersOptions { Hold = isHeld }));
         builder.Services.AddDEngineService<Shop>(Name).AddEventHandler<Ordered, World>().AddCallHandler<Charge, World>();
         builder.Services.AddLeaderHostedService<Sweeper>().AddHealthChecks().AddDEngineHealthCheck();

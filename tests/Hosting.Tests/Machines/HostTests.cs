@@ -75,7 +75,7 @@ public sealed partial class HostTests
     private IHost Build(EngineCluster cluster, int node, Action<IServiceCollection> first)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        first(builder.Services.AddSingleton(_runs).AddSingleton(new EngineServices { RequestTimeout = EngineCluster.Patience }));
+        first(builder.Services.AddSingleton(_runs).AddSingleton(new EngineServices { RequestTimeout = EngineCluster.WaitLimit }));
         builder.Services.AddDEngine<JobQueue>(options => options.Cluster = cluster.OptionsOf(node).Cluster);
         return builder.Build();
     }

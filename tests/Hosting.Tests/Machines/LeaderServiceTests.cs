@@ -34,7 +34,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
     [InlineData("transfer")]
     public async Task A_graceful_handover_waits_for_the_service_which_can_still_write(string how)
     {
-        Billing first = await StartAsync(EngineCluster.Patience);
+        Billing first = await StartAsync(EngineCluster.WaitLimit);
         IHost host = _hosts[first.Engine.NodeId - 1];
         if (how == "signal") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         Task handOver = how switch
@@ -44,7 +44,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
             "transfer" => _cluster.Running.First(engine => engine != first.Engine).TransferLeadershipAsync(),
             _ => Task.CompletedTask,
         };
-        await first.Cancelled.WaitAsync(EngineCluster.Patience);
+        await first.Cancelled.WaitAsync(EngineCluster.WaitLimit);
         for (int i = 0; i < 20; i++)
         {
             await first.Store.PutAsync("owner", "first");
@@ -53,7 +53,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
 
         Assert.True(first.Engine.IsLeader);
         first.End();
-        await handOver.WaitAsync(EngineCluster.Patience);
+        await handOver.WaitAsync(EngineCluster.WaitLimit);
         await EngineCluster.UntilAsync(() => _cluster.Running.Any(engine => engine != first.Engine && engine.IsLeader));
     }
 
@@ -93,7 +93,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
             builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true, ValidateOnBuild = true }));
             builder.Services
                 .AddSingleton(this).AddScoped<Repository>().AddSingleton<Cache>()
-                .AddSingleton(new EngineServices { RequestTimeout = EngineCluster.Patience, LoggerFactory = _cluster.Loggers })
+                .AddSingleton(new EngineServices { RequestTimeout = EngineCluster.WaitLimit, LoggerFactory = _cluster.Loggers })
                 .AddDEngine<JobQueue>(options => options.Cluster = _cluster.OptionsOf(node).Cluster)
                 .AddLeaderHostedService<Billing>()
                 .Configure<LeaderServiceOptions>(options => options.StopTimeout = stopTimeout)
@@ -105,7 +105,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
         return await NextAsync();
     }
 
-    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     private sealed record Repository(IKeyValueClient Store);
 

@@ -138,7 +138,7 @@ public sealed class ReleaseTests
         await cluster.StopNodeAsync(node);
         cluster.StateMachines["till"] = code;
         EmbeddedEngine engine = await cluster.StartNodeAsync(node);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return engine;
     }
 

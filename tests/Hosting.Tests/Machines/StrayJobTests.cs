@@ -20,7 +20,7 @@ public sealed class StrayJobTests
         IHost[] hosts = [.. Enumerable.Range(1, 3).Select(instance =>
         {
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "shop" });
-            builder.Services.AddSingleton(this).AddSingleton(new EngineServices { RequestTimeout = EngineCluster.Patience, LoggerFactory = cluster.Loggers });
+            builder.Services.AddSingleton(this).AddSingleton(new EngineServices { RequestTimeout = EngineCluster.WaitLimit, LoggerFactory = cluster.Loggers });
             if (isEmbedded) builder.Services.AddDEngine(options => options.Cluster = cluster.OptionsOf(instance).Cluster);
             else builder.Services.AddDEngineClient($"{cluster.EndpointOf(1)},requestTimeout=60s");
             builder.Services.AddLeaderHostedService<Billing>();
@@ -33,7 +33,7 @@ public sealed class StrayJobTests
             Billing first = await NextAsync();
             if (isEmbedded) await first.Services.GetRequiredService<EmbeddedEngine>().TransferLeadershipAsync();
             else await store.RevokeLeaseAsync((await store.GetElectionLeaderAsync($"leaders/shop/{typeof(Billing)}"))!.Value.Lease);
-            await first.Disposed.Task.WaitAsync(EngineCluster.Patience);
+            await first.Disposed.Task.WaitAsync(EngineCluster.WaitLimit);
 
             Billing second = await NextAsync();
             second.Invoice.SetResult("second");
@@ -52,7 +52,7 @@ public sealed class StrayJobTests
         }
     }
 
-    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+    private Task<Billing> NextAsync() => _started.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     private sealed class Billing(StrayJobTests test, IServiceScopeFactory scopes, IServiceProvider services) : BackgroundService
     {

@@ -9,7 +9,7 @@ public sealed class DiscoveryTests
     public async Task A_client_fails_over_to_a_discovered_member_but_not_to_another_cluster_at_that_address()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
-        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });
+        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.WaitLimit });
         await client.PutAsync("a", "1");
         await cluster.StopNodeAsync(1);
         Assert.Equal("1", (await client.GetAsync("a"))?.ValueText);

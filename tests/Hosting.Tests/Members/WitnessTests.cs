@@ -16,7 +16,7 @@ public sealed class WitnessTests
         await WriteAsync(cluster.Any, 3000);
         await cluster.UntilLoggedAsync("the only full copy of new writes");
 
-        await witness.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await witness.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await Assert.ThrowsAsync<NotReadyException>(async () => await witness.Client.GetAsync("key1", Protocol.Messages.ReadConsistency.Eventual));
         await Assert.ThrowsAsync<InvalidRequestException>(() => witness.TransferLeadershipAsync(3));
         await Assert.ThrowsAsync<InvalidRequestException>(() => witness.ChangeMembersAsync([], [1, 2]));
@@ -58,7 +58,7 @@ public sealed class WitnessTests
         await using EngineCluster cluster = await StartAsync();
         await using IAsyncEnumerator<IReadOnlyList<MemberDescription>> changes = cluster.Any.MembershipChanges.GetAsyncEnumerator();
         async Task<MemberDescription> LastMemberAsync() =>
-            await changes.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience) ? changes.Current[^1] : null!;
+            await changes.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit) ? changes.Current[^1] : null!;
         MemberDescription before = await LastMemberAsync();
         await cluster.Any.RemoveMemberAsync(3);
         await cluster.StopNodeAsync(3);

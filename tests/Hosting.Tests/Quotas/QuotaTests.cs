@@ -134,7 +134,7 @@ public sealed class QuotaTests
 
         static async Task AssertKeptAsync(EmbeddedEngine engine)
         {
-            await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
             IKeyValueClient app = engine.ClientWith(await engine.TokenOfAsync("app"));
             await Assert.ThrowsAsync<StorageFullException>(() => app.PutAsync("own/other", "v").AsTask());
             await Assert.ThrowsAsync<StorageFullException>(() => app.GrantLeaseAsync(Hour).AsTask());

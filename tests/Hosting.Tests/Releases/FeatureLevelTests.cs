@@ -24,7 +24,7 @@ public sealed class FeatureLevelTests
             await cluster.StopNodeAsync(node);
             written.Add($"k{written.Count}");
             await (await cluster.LeaderAsync()).Client.PutAsync(written[^1], "v");
-            await (await StartAsync(cluster, node, known)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await (await StartAsync(cluster, node, known)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         }
 
         await cluster.LeaderAsync();
@@ -41,7 +41,7 @@ public sealed class FeatureLevelTests
         var rejection = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, old));
         Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);
         EmbeddedEngine third = await StartAsync(cluster, 3, FeatureLevel.Newest);
-        await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await third.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         foreach (string key in written) Assert.Equal("v", (await third.Client.GetAsync(key))?.ValueText);
     }
 
@@ -50,7 +50,7 @@ public sealed class FeatureLevelTests
     {
         await using var cluster = new EngineCluster(2);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
-        await founder.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await founder.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal("0.8", await LevelAsync(founder));
 
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
@@ -105,7 +105,7 @@ public sealed class FeatureLevelTests
         Assert.Equal(minor == 5, rejection?.Message.Contains("Install DEngine 0.5", StringComparison.Ordinal) ?? false);
         if (rejection is null) await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
-        await restored.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await restored.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(("0.8", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
     }
 

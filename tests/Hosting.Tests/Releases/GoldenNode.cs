@@ -29,7 +29,7 @@ internal static class GoldenNode
         DEngineOptions options = cluster.OptionsOf(1);
         options.Backup = backup ?? options.Backup;
         EmbeddedEngine engine = cluster.Engines[0] = await EmbeddedEngine.StartAsync(options, services);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await EngineCluster.UntilAsync(() => engine.Metrics.HaltedStateMachines == 0);
         return engine;
     }

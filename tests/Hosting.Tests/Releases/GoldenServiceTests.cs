@@ -77,7 +77,7 @@ public sealed class GoldenServiceTests
     {
         Assert.Equal(
             await File.ReadAllLinesAsync(golden.PathOf("service.txt")),
-            await LibraryDescription.OfAsync(engine).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience));
+            await LibraryDescription.OfAsync(engine).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
 
         // The short timers are those of the books 2 and 4.
         IServiceClient library = engine.Service(Library.Name);

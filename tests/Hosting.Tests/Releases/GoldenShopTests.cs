@@ -100,7 +100,7 @@ public sealed class GoldenShopTests
         var soon = DateTimeOffset.Parse(await File.ReadAllTextAsync(golden.PathOf("shop-soon.txt")), CultureInfo.InvariantCulture);
         Assert.Equal(
             await File.ReadAllLinesAsync(golden.PathOf("shop.txt")),
-            await ShopDescription.OfAsync(engine, soon).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience));
+            await ShopDescription.OfAsync(engine, soon).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
         await AssertQuotasAndOwnersHoldAsync(engine);
         int ended = (await LedgerOfAsync(engine)).Results.Count;
 

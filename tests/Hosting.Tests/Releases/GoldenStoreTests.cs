@@ -28,7 +28,7 @@ public sealed class GoldenStoreTests
         await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
         long last = await AssertWholeAsync(golden, cluster);
         IEnumerable<KeyEventType> events = await engine.Client.WatchAsync(KeyRange.Prefix("expiring"), new() { FromRevision = last })
-            .SelectMany(batch => batch.Events).Select(change => change.Type).Take(2).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience);
+            .SelectMany(batch => batch.Events).Select(change => change.Type).Take(2).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal([KeyEventType.Put, KeyEventType.Delete], events);
 
         Assert.Equal($"{FeatureLevel.Newest}", await engine.UpgradeAsync());
@@ -71,7 +71,7 @@ public sealed class GoldenStoreTests
     private static async Task<EmbeddedEngine> StartAsync(EngineCluster cluster)
     {
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return engine;
     }
 
@@ -81,7 +81,7 @@ public sealed class GoldenStoreTests
         string[] recorded = await File.ReadAllLinesAsync(golden.PathOf("store.txt"));
         long[] revisions = [.. recorded[0].Split(' ')[1..].Select(number => long.Parse(number, CultureInfo.InvariantCulture))];
         await using DEngineClient root = Connect(cluster, "root"), stranger = Connect(cluster, null), deleted = Connect(cluster, "gone");
-        Assert.Equal(recorded, await StoreDescription.OfAsync(root, revisions[0], revisions[1]).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience));
+        Assert.Equal(recorded, await StoreDescription.OfAsync(root, revisions[0], revisions[1]).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
         await Assert.ThrowsAsync<RevisionCompactedException>(() => root.GetAtAsync("all/counter", revisions[0] - 1).AsTask());
 
         await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.GetAsync("all/counter").AsTask());
@@ -102,7 +102,7 @@ public sealed class GoldenStoreTests
     private static DEngineClient Connect(EngineCluster cluster, string? user) => new(new()
     {
         Endpoints = [cluster.EndpointOf(1)],
-        RequestTimeout = EngineCluster.Patience,
+        RequestTimeout = EngineCluster.WaitLimit,
         User = user,
         Password = user is null ? null : $"{user}-password",
     });

@@ -60,7 +60,7 @@ public sealed class GoldenTests
         await using var cluster = new EngineCluster(3, EngineCluster.Quick);
         for (int node = 1; node <= 3; node++) golden.MoveTo(cluster, "cluster", node);
         await AssertStartsWithAsync(golden, "cluster", cluster);
-        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });
+        await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.WaitLimit });
         await client.PutAsync(NewKey, "later");
         await cluster.StopNodeAsync(1);
         Assert.Equal("later", (await client.GetAsync(NewKey))?.ValueText);

@@ -80,7 +80,7 @@ public sealed class BoundsTests
 
         await using (IAsyncEnumerator<WatchBatch> watch = engine.Client.WatchAsync("b", new() { FromRevision = last }).GetAsyncEnumerator())
         {
-            Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+            Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
             Assert.Equal(1, Measure(engine, "watches"));
         }
 

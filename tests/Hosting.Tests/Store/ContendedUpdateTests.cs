@@ -15,7 +15,7 @@ public sealed class ContendedUpdateTests
     {
         await using var cluster = new EngineCluster(1);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(new EngineServices { RequestTimeout = EngineCluster.Patience, LoggerFactory = cluster.Loggers });
+        builder.Services.AddSingleton(new EngineServices { RequestTimeout = EngineCluster.WaitLimit, LoggerFactory = cluster.Loggers });
         if (isEmbedded)
         {
             builder.Services.AddDEngine(options => options.Cluster = cluster.OptionsOf(1).Cluster);
@@ -52,12 +52,12 @@ public sealed class ContendedUpdateTests
         Task<int> staying = store.UpdateJsonAsync<int>("count", count => count + 1).AsTask();
 
         await giveUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(EngineCluster.Patience));
-        await store.UpdateJsonAsync<int>("other", count => count + 1).AsTask().WaitAsync(EngineCluster.Patience);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(EngineCluster.WaitLimit));
+        await store.UpdateJsonAsync<int>("other", count => count + 1).AsTask().WaitAsync(EngineCluster.WaitLimit);
         gate.SetResult();
 
         await Assert.ThrowsAsync<FormatException>(() => throwing);
-        Assert.Equal(1, await staying.WaitAsync(EngineCluster.Patience));
+        Assert.Equal(1, await staying.WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]

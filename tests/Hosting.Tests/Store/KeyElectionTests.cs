@@ -9,8 +9,8 @@ public sealed class KeyElectionTests(CoordinationNode node) : IClassFixture<Coor
     [Fact]
     public async Task An_observer_sees_each_leader_and_each_proclaimed_value_once_however_late_it_reads()
     {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        await using IAsyncEnumerator<KeyValueEntry?> observed = _store.ObserveElectionAsync("mayor").GetAsyncEnumerator(patience.Token);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        await using IAsyncEnumerator<KeyValueEntry?> observed = _store.ObserveElectionAsync("mayor").GetAsyncEnumerator(timeout.Token);
         Assert.Null(await NextAsync(observed));
 
         await using KeyLeadership ada = await CampaignAsync("mayor", "ada");
@@ -29,9 +29,9 @@ public sealed class KeyElectionTests(CoordinationNode node) : IClassFixture<Coor
     [Fact]
     public async Task An_observer_that_has_fallen_behind_a_compaction_continues_with_the_current_leader()
     {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
         await using KeyLeadership leader = await CampaignAsync("chair", "1");
-        await using IAsyncEnumerator<KeyValueEntry?> observed = _store.ObserveElectionAsync("chair", patience.Token).GetAsyncEnumerator();
+        await using IAsyncEnumerator<KeyValueEntry?> observed = _store.ObserveElectionAsync("chair", timeout.Token).GetAsyncEnumerator();
         Assert.Equal("1", await NextAsync(observed));
 
         await leader.ProclaimAsync("2");
@@ -62,5 +62,5 @@ public sealed class KeyElectionTests(CoordinationNode node) : IClassFixture<Coor
     }
 
     private Task<KeyLeadership> CampaignAsync(string name, string value) =>
-        _store.CampaignAsync(name, value, new KeyLockOptions { TimeToLive = TimeSpan.FromHours(1) }).AsTask().WaitAsync(EngineCluster.Patience);
+        _store.CampaignAsync(name, value, new KeyLockOptions { TimeToLive = TimeSpan.FromHours(1) }).AsTask().WaitAsync(EngineCluster.WaitLimit);
 }

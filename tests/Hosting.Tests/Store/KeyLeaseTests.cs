@@ -64,9 +64,9 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
         KeyLease lease = await GrantAsync();
         await using KeyLock held = await node.Store.LockAsync("callbacks", new KeyLockOptions { Lease = lease });
         lease.Lost.Register(() => throw new InvalidOperationException("A mistake of the application."));
-        lease.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.Patience * 2));
+        lease.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.WaitLimit * 2));
 
-        await Task.Run(async () => await lease.DisposeAsync()).WaitAsync(EngineCluster.Patience);
+        await Task.Run(async () => await lease.DisposeAsync()).WaitAsync(EngineCluster.WaitLimit);
 
         Assert.True(held.Lost.IsCancellationRequested);
         mayReturn.SetResult();
@@ -83,7 +83,7 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
         Task disposal = lease.DisposeAsync().AsTask();
         _time.MoveTo(Seconds(5));
 
-        await disposal.WaitAsync(EngineCluster.Patience);
+        await disposal.WaitAsync(EngineCluster.WaitLimit);
         Assert.True(lease.Lost.IsCancellationRequested);
     }
 
@@ -108,10 +108,10 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
         var mayReturn = new TaskCompletionSource();
         _client.Renew = (_, _) => MeddlingClient.Hang<LeaseInfo?>();
         await using KeyLease first = await GrantAsync(), second = await GrantAsync();
-        first.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.Patience * 2));
+        first.Lost.Register(() => mayReturn.Task.Wait(EngineCluster.WaitLimit * 2));
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(second.Lost);
 
-        await Task.Run(() => _time.MoveTo(Seconds(270))).WaitAsync(EngineCluster.Patience);
+        await Task.Run(() => _time.MoveTo(Seconds(270))).WaitAsync(EngineCluster.WaitLimit);
 
         await CoordinationNode.UntilCancelledAsync(linked.Token);
         mayReturn.SetResult();

@@ -22,7 +22,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
         foreach (Func<Task> use in uses)
         {
-            var error = await Assert.ThrowsAsync<InvalidRequestException>(() => use().WaitAsync(EngineCluster.Patience));
+            var error = await Assert.ThrowsAsync<InvalidRequestException>(() => use().WaitAsync(EngineCluster.WaitLimit));
             Assert.Contains($"{name}/1", error.Message, StringComparison.Ordinal);
         }
 
@@ -60,7 +60,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
         await _store.DeleteAsync(lost.Key);
         await CoordinationNode.UntilCancelledAsync(lost.Lost);
 
-        await using KeyLock again = await _store.LockAsync("again", new KeyLockOptions { Lease = shared }).AsTask().WaitAsync(EngineCluster.Patience);
+        await using KeyLock again = await _store.LockAsync("again", new KeyLockOptions { Lease = shared }).AsTask().WaitAsync(EngineCluster.WaitLimit);
         await lost.DisposeAsync();
 
         Assert.Equal([again.Key], await node.QueueOfAsync("again"));
@@ -77,7 +77,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
         await cluster.StopNodeAsync(1);
 
-        Assert.Contains("stop", (await Assert.ThrowsAsync<NotReadyException>(() => waiter.WaitAsync(EngineCluster.Patience))).Message, StringComparison.Ordinal);
+        Assert.Contains("stop", (await Assert.ThrowsAsync<NotReadyException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
         await shared.DisposeAsync();
 
-        foreach (Task<KeyLock> waiter in waiters) await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+        foreach (Task<KeyLock> waiter in waiters) await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
         mayArrive.SetResult();
 
-        await arrived.Task.WaitAsync(EngineCluster.Patience);
+        await arrived.Task.WaitAsync(EngineCluster.WaitLimit);
         await node.UntilQueuedAsync("late", 0);
     }
 
@@ -307,7 +307,7 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     private static KeyLockOptions OptionsOf(KeyLease? lease) => lease is null ? new() { TimeToLive = TimeToLive } : new() { Lease = lease };
 
     private static Task<KeyLock> LockAsync(IKeyValueClient client, string name, KeyLease? lease = null) =>
-        client.LockAsync(name, OptionsOf(lease)).AsTask().WaitAsync(EngineCluster.Patience);
+        client.LockAsync(name, OptionsOf(lease)).AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     private async Task<bool> MayWriteAsync(KeyLock held) => (await _store.CommitAsync(Txn.If(held.IsHeld).Then(Txn.Put("guarded", "x")))).Succeeded;
 }

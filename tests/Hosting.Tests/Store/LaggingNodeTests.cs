@@ -45,7 +45,7 @@ public sealed class LaggingNodeTests
             StateMachines = { ["counter"] = () => new BlockingMachine(isWell.Wait) },
             OnFatal = cluster.Fatal.Enqueue,
         });
-        await lagging.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await lagging.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await using DEngineClient native = await ConnectToAsync(cluster, node: 2);
         await using KeyWatch moved = await native.OpenWatchAsync("key");
         await using KeyWatch remote = await lagging.Parts.Store.ClientFor(Caller.Trusted).OpenWatchAsync("key");

@@ -17,7 +17,7 @@ public sealed class LockFailoverTests
         Task stopped = Task.CompletedTask;
         int holders = 0;
 
-        await Task.WhenAll(contenders.Select(ContendAsync)).WaitAsync(EngineCluster.Patience * 2);
+        await Task.WhenAll(contenders.Select(ContendAsync)).WaitAsync(EngineCluster.WaitLimit * 2);
 
         await stopped;
         Assert.Equal(contenders.Length * Rounds, fencingNumbers.Distinct().Count());

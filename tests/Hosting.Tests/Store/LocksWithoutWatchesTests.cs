@@ -21,10 +21,10 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     {
         string name = $"unwatched-{areRejected}";
         var client = new MeddlingClient(_store) { Watch = (_, _, token) => UnservedAsync(areRejected, token) };
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
         await using KeyLeadership first = await client.CampaignAsync(name, "first", Lasting);
-        Task<KeyLeadership> second = client.CampaignAsync(name, "second", Lasting, patience.Token).AsTask();
-        await using IAsyncEnumerator<KeyValueEntry?> leaders = client.ObserveElectionAsync(name, patience.Token).GetAsyncEnumerator();
+        Task<KeyLeadership> second = client.CampaignAsync(name, "second", Lasting, timeout.Token).AsTask();
+        await using IAsyncEnumerator<KeyValueEntry?> leaders = client.ObserveElectionAsync(name, timeout.Token).GetAsyncEnumerator();
         Assert.True(await leaders.MoveNextAsync());
         await node.UntilQueuedAsync(name, 2);
 
@@ -45,7 +45,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         await _store.DeleteAsync((await node.QueueOfAsync("queue"))[1]);
 
-        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         Task<KeyLock> waiter = client.LockAsync("blind-waiter", new KeyLockOptions { Lease = lease }).AsTask();
 
-        Assert.Contains("Too many reads", (await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience))).Message, StringComparison.Ordinal);
+        Assert.Contains("Too many reads", (await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
         await CoordinationNode.UntilCancelledAsync(held.Lost);
         Assert.Equal([held.Key], await node.QueueOfAsync("blind-holder"));
         await time.MoveToTimerAsync(lease.TimeToLive / 10);
@@ -84,7 +84,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         Task<KeyLock> waiter = client.LockAsync("shut-out", new KeyLockOptions { TimeToLive = TimeSpan.FromSeconds(3) }).AsTask();
 
-        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         await cluster.StopNodeAsync(1);
 
-        await Assert.ThrowsAsync<NoLeaderException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+        await Assert.ThrowsAsync<NoLeaderException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]

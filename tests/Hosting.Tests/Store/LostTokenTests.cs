@@ -34,7 +34,7 @@ public sealed class LostTokenTests
             token.Register(() =>
             {
                 // The test itself needs the pool.
-                if (!Thread.CurrentThread.IsThreadPoolThread) mayReturn.Task.Wait(EngineCluster.Patience * 2);
+                if (!Thread.CurrentThread.IsThreadPoolThread) mayReturn.Task.Wait(EngineCluster.WaitLimit * 2);
                 Interlocked.Increment(ref calls);
             });
         }

@@ -65,5 +65,5 @@ public sealed class OpenWatchTests
         Assert.Equal("Put key=2", Watcher.Describe(await NextAsync(watch)));
     }
 
-    internal static Task<WatchBatch> NextAsync(KeyWatch watch) => watch.FirstAsync().AsTask().WaitAsync(EngineCluster.Patience);
+    internal static Task<WatchBatch> NextAsync(KeyWatch watch) => watch.FirstAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 }

@@ -49,10 +49,10 @@ public sealed class PatternTests
         {
             if (moved == 50) await cluster.StopNodeAsync((int)client.ConnectedNode!.Value);
             TxnResult result = await client.CommitAsync(Txn.Do(Txn.PutJson("bank/a", 100 - moved), Txn.PutJson("bank/b", moved)));
-            if (moved % 10 == 0) Assert.Equal(moved, (await view.WaitForAsync(result.Revision).AsTask().WaitAsync(EngineCluster.Patience))["b"]);
+            if (moved % 10 == 0) Assert.Equal(moved, (await view.WaitForAsync(result.Revision).AsTask().WaitAsync(EngineCluster.WaitLimit))["b"]);
         }
 
-        KeyViewState<int>[] states = await seen.WaitAsync(EngineCluster.Patience);
+        KeyViewState<int>[] states = await seen.WaitAsync(EngineCluster.WaitLimit);
         Assert.All(states, state => Assert.Equal((2, 100), (state.Count, state.Values.Sum())));
         Assert.Equal(states.Select(state => state.Revision).Distinct().Order(), states.Select(state => state.Revision));
     }
@@ -92,12 +92,12 @@ public sealed class PatternTests
         });
         await using KeyView<int> view = await deaf.OpenJsonViewAsync<int>("n/");
 
-        Assert.Equal(1, (await view.WaitForAsync(await store.PutAsync("other", "1")).AsTask().WaitAsync(EngineCluster.Patience))["a"]);
+        Assert.Equal(1, (await view.WaitForAsync(await store.PutAsync("other", "1")).AsTask().WaitAsync(EngineCluster.WaitLimit))["a"]);
         Task<KeyViewState<int>> deleted = view.WaitForAsync((await store.DeleteAsync("n/a")).Revision).AsTask();
         await store.PutAsync("hourglass", "", TimeSpan.FromMilliseconds(200));
         await EngineCluster.UntilAsync(async () => await store.GetAsync("hourglass") is null);
         heard.SetResult();
-        Assert.Empty(await deleted.WaitAsync(EngineCluster.Patience));
+        Assert.Empty(await deleted.WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class PatternTests
         await store.CompactAsync(last);
         compacted.SetResult();
 
-        KeyViewState<string> state = await view.WaitForAsync(last).AsTask().WaitAsync(EngineCluster.Patience);
+        KeyViewState<string> state = await view.WaitForAsync(last).AsTask().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal((2101, false), (state.Count, state.ContainsKey("gone")));
 
         async IAsyncEnumerable<WatchBatch> FallBehindAsync(KeyRange keys, KeyWatchOptions? options, [EnumeratorCancellation] CancellationToken token)
@@ -206,8 +206,8 @@ public sealed class PatternTests
 
         await (ended == "view" ? view.DisposeAsync().AsTask() : ended == "client" ? client.DisposeAsync().AsTask() : cluster.StopNodeAsync(1));
 
-        Assert.Equal(1, await changes.WaitAsync(EngineCluster.Patience));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(EngineCluster.Patience));
+        Assert.Equal(1, await changes.WaitAsync(EngineCluster.WaitLimit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(EngineCluster.WaitLimit));
     }
 
     private static DEngineClient Connect(EngineCluster cluster) =>

@@ -31,7 +31,7 @@ public sealed class RandomWatchTests
             await WriteAsync(random.GetItems(Keys, random.Next(1, 4)).Distinct().Select(key => (key, existing.Contains(key) && random.Next(3) == 0 ? null : $"{step}")));
         }
 
-        await Task.WhenAll(readers.Select(reader => reader.Begun)).WaitAsync(EngineCluster.Patience);
+        await Task.WhenAll(readers.Select(reader => reader.Begun)).WaitAsync(EngineCluster.WaitLimit);
         await WriteAsync(Keys.Select(key => (key, (string?)LastValue)));
 
         foreach (Reader reader in readers) await reader.CheckAsync(written);
@@ -87,7 +87,7 @@ public sealed class RandomWatchTests
 
         public async Task CheckAsync(List<Written> written)
         {
-            Task ended = _reading.WaitAsync(EngineCluster.Patience);
+            Task ended = _reading.WaitAsync(EngineCluster.WaitLimit);
             await (_isCancelled ? Assert.ThrowsAnyAsync<OperationCanceledException>(() => ended) : ended);
             if (_batches.Count == 0) return;
             (long begunAt, long reached) = (_batches[0].Revision, _batches[^1].Revision);

@@ -41,7 +41,7 @@ public sealed class RemoteLeaseTests
             EngineCluster.Quick(options);
             options.Persistence.Strategy = PersistenceStrategy.MemFirst;
         });
-        await using var remote = new DEngineClient(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.Patience });
+        await using var remote = new DEngineClient(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.WaitLimit });
         await cluster.Engines[1]!.Client.PutAsync("key", "1");
         SteppedTime remoteTime = new(), embeddedTime = new();
         await using KeyLease ofRemote = await KeyLease.GrantAsync(remote, TimeToLive, remoteTime, CancellationToken.None);
@@ -83,7 +83,7 @@ public sealed class RemoteLeaseTests
         await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await cluster.StartNodeAsync(1);
 
-        InvalidRequestException told = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+        InvalidRequestException told = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
         Assert.Equal(ErrorCodes.HistoryChanged, told.Code);
     }
 
@@ -124,7 +124,7 @@ public sealed class RemoteLeaseTests
 
         Task disposal = lease.DisposeAsync().AsTask();
         time.MoveTo(KeyLease.DisposalTimeMax);
-        await disposal.WaitAsync(EngineCluster.Patience);
+        await disposal.WaitAsync(EngineCluster.WaitLimit);
         await time.MoveToTimerAsync(time.Now + TimeSpan.FromMilliseconds(250));
         await cluster.StartNodeAsync(1);
 

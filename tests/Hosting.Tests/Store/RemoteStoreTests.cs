@@ -47,7 +47,7 @@ public sealed class RemoteStoreTests
         MessageEncoder.Write(frames, new ClientCommand(1, EntryKind.Command), new(command.Encode().Fill(sessionId: 0, sequence: 0, acknowledgedBelow: 0).Span));
         await socket.SendAsync(frames.WrittenMemory);
 
-        Assert.InRange(await socket.ReceiveAsync(new byte[1024]).WaitAsync(EngineCluster.Patience), 1, hello.FrameBytesMax);
+        Assert.InRange(await socket.ReceiveAsync(new byte[1024]).WaitAsync(EngineCluster.WaitLimit), 1, hello.FrameBytesMax);
         Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
     }
 
@@ -99,7 +99,7 @@ public sealed class RemoteStoreTests
         await socket.SendAsync(frames.WrittenMemory);
 
         await using var stream = new NetworkStream(socket);
-        await stream.ReadExactlyAsync(new byte[200 * 5000]).AsTask().WaitAsync(EngineCluster.Patience);
+        await stream.ReadExactlyAsync(new byte[200 * 5000]).AsTask().WaitAsync(EngineCluster.WaitLimit);
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class RemoteStoreTests
     }
 
     internal static DEngineClient Connect(params string[] endpoints) =>
-        new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = EngineCluster.Patience });
+        new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = EngineCluster.WaitLimit });
 
-    internal static async Task<string> CodeOfAsync(Task call) => (await Assert.ThrowsAnyAsync<DEngineException>(() => call.WaitAsync(EngineCluster.Patience))).Code;
+    internal static async Task<string> CodeOfAsync(Task call) => (await Assert.ThrowsAnyAsync<DEngineException>(() => call.WaitAsync(EngineCluster.WaitLimit))).Code;
 }

@@ -108,7 +108,7 @@ public sealed class RemoteWatchTests
         await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
         await cluster.StopNodeAsync(1);
         Task<WatchBatch> next = NextEventsAsync(watch);
-        await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(await cluster.Any.Client.PutAsync("key", "1"), (await next).Revision);
 
         await cluster.StopNodeAsync(1);
@@ -141,7 +141,7 @@ public sealed class RemoteWatchTests
     /// <summary>Retries, because a client may connect to any of its endpoints first.</summary>
     private static async Task<DEngineClient> ConnectToThirdAsync(EngineCluster cluster)
     {
-        await cluster.Engines[2]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await cluster.Engines[2]!.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         while (true)
         {
             DEngineClient client = Connect(cluster.EndpointOf(1), cluster.EndpointOf(3));
@@ -164,15 +164,15 @@ public sealed class RemoteWatchTests
     {
         var options = new KeyWatchOptions { WithProgress = true, WithPrevious = withPrevious };
         IAsyncEnumerator<WatchBatch> watch = client.WatchAsync(keys, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience, CancellationToken.None));
+        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit, CancellationToken.None));
         Assert.Empty(watch.Current.Events);
         return watch;
     }
 
     private static async Task<WatchBatch> NextEventsAsync(IAsyncEnumerator<WatchBatch> watch)
     {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        do Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(patience.Token));
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        do Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(timeout.Token));
         while (watch.Current.Events.Count == 0);
         return watch.Current;
     }

@@ -83,7 +83,7 @@ public sealed class RenewalBatchingTests
         Assert.Equal(200, await next);
     }
 
-    private Task<Command> NextAsync() => _sent.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.Patience);
+    private Task<Command> NextAsync() => _sent.Reader.ReadAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     private sealed record Command(long[] Ids, CancellationToken Token)
     {

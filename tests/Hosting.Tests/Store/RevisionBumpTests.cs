@@ -43,8 +43,8 @@ public sealed class RevisionBumpTests
         KeyValueEntry entry = Assert.Single((await store.GetRangeAsync(KeyRange.All)).Entries);
         Assert.Equal(("saved", saved, 2, lease), (entry.ValueText, entry.Revision, entry.Version, entry.Lease));
         Assert.InRange((await cluster.Any.GetStatusAsync()).Store.Revision, begin, begin + 1);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        await Assert.ThrowsAsync<RevisionCompactedException>(() => store.WatchAsync("a", new() { FromRevision = lost + 1 }, patience.Token).FirstAsync().AsTask());
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        await Assert.ThrowsAsync<RevisionCompactedException>(() => store.WatchAsync("a", new() { FromRevision = lost + 1 }, timeout.Token).FirstAsync().AsTask());
         if (lease != 0) Assert.Equal((true, null), (await store.RevokeLeaseAsync(lease), await store.GetAsync("a")));
 
         long next = await store.PutAsync("b", "new");
@@ -67,7 +67,7 @@ public sealed class RevisionBumpTests
         long other = await RestoreAsync(backup, cluster, 3, Bump - 1);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(node => cluster.StartNodeAsync(node)));
 
-        await told.Task.WaitAsync(EngineCluster.Patience);
+        await told.Task.WaitAsync(EngineCluster.WaitLimit);
         EngineStatus rejected = await cluster.Engines[2]!.GetStatusAsync();
         Assert.Equal((other, null), (rejected.LastIndex, rejected.LeaderId));
     }

@@ -9,7 +9,7 @@ public sealed class RevisionTimeTests
     public async Task Every_node_reports_the_same_times_embedded_and_remote_and_a_restart_keeps_them()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
-        await using DEngineClient remote = new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(2)], RequestTimeout = EngineCluster.Patience });
+        await using DEngineClient remote = new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(2)], RequestTimeout = EngineCluster.WaitLimit });
         DateTimeOffset begun = DateTimeOffset.UtcNow;
         long before = await remote.PutAsync("a", "before");
         DateTimeOffset between = await NextSecondAsync(remote, before);

@@ -79,7 +79,7 @@ public sealed class ShortcutTests(CoordinationNode node) : IClassFixture<Coordin
         Task<KeyLock?> waiting = _store.TryLockAsync(_key, TimeSpan.MaxValue).AsTask();
         await node.UntilQueuedAsync(_key, 2);
         await first.DisposeAsync();
-        await using KeyLock? second = await waiting.WaitAsync(EngineCluster.Patience);
+        await using KeyLock? second = await waiting.WaitAsync(EngineCluster.WaitLimit);
         Assert.True(second?.FencingNumber > first.FencingNumber);
     }
 }

@@ -51,12 +51,12 @@ public sealed class StaleViewTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         using var mayReturn = new ManualResetEventSlim();
-        KeyView<bool> view = await cluster.Any.Client.OpenViewAsync("n/", _ => mayReturn.Wait(EngineCluster.Patience));
+        KeyView<bool> view = await cluster.Any.Client.OpenViewAsync("n/", _ => mayReturn.Wait(EngineCluster.WaitLimit));
 
         long written = await cluster.Any.Client.PutAsync("n/a", "1");
         await EngineCluster.UntilAsync(() => view.Error?.Message.Contains("must not block", StringComparison.Ordinal) == true);
         mayReturn.Set();
-        await view.WaitForAsync(written).AsTask().WaitAsync(EngineCluster.Patience);
+        await view.WaitForAsync(written).AsTask().WaitAsync(EngineCluster.WaitLimit);
         await EngineCluster.UntilAsync(() => view.Error is null);
 
         await view.DisposeAsync();
@@ -83,7 +83,7 @@ public sealed class StaleViewTests
         long written = await embedded.PutAsync("n/a", "1");
 
         await EngineCluster.UntilAsync(() => views.All(view => view.Error is null && view.Current.ContainsKey("a")));
-        Assert.All(await batches.WaitAsync(EngineCluster.Patience), batch => Assert.Equal(written, batch.Revision));
+        Assert.All(await batches.WaitAsync(EngineCluster.WaitLimit), batch => Assert.Equal(written, batch.Revision));
     }
 
     [Theory]
@@ -151,5 +151,5 @@ public sealed class StaleViewTests
 
     private static ValueTask<KeyView<string>> OpenAsync(IKeyValueClient store) => store.OpenViewAsync("n/", entry => entry.ValueText);
 
-    private static Task<KeyViewState<string>> WaitForAsync(KeyView<string> view, long revision) => view.WaitForAsync(revision).AsTask().WaitAsync(EngineCluster.Patience);
+    private static Task<KeyViewState<string>> WaitForAsync(KeyView<string> view, long revision) => view.WaitForAsync(revision).AsTask().WaitAsync(EngineCluster.WaitLimit);
 }

@@ -18,7 +18,7 @@ public sealed class StoreUpgradeTests
         // The quota also needs level 0.2, because a member with an older release would accept the write.
         await store.PutAsync("large", new string('x', 200));
         long last = (await store.DeleteAsync("large")).Revision;
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
         Func<Task>[] features =
         [
             () => store.CommitAsync(Txn.Do(Txn.Put("b", "1"))).AsTask(),
@@ -31,7 +31,7 @@ public sealed class StoreUpgradeTests
             () => store.RevokeLeaseAsync(1).AsTask(),
             () => store.GetLeaseAsync(1).AsTask(),
             () => store.ListLeasesAsync().ToListAsync().AsTask(),
-            () => store.WatchAsync(KeyRange.All, null, patience.Token).FirstAsync().AsTask(),
+            () => store.WatchAsync(KeyRange.All, null, timeout.Token).FirstAsync().AsTask(),
         ];
         foreach (Func<Task> feature in features) Assert.Equal(ErrorCodes.UpgradeRequired, (await Assert.ThrowsAsync<InvalidRequestException>(feature)).Code);
         Assert.Equal("old", Assert.Single((await store.GetRangeAsync(KeyRange.All)).Entries).ValueText);
@@ -43,7 +43,7 @@ public sealed class StoreUpgradeTests
         long begin = (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync("a", last).AsTask())).CompactRevision;
         Assert.InRange(begin, last + 1, changed.Revision - 1);
         Assert.Equal("old", (await store.GetAtAsync("a", begin))?.ValueText);
-        List<WatchBatch> batches = await store.WatchAsync(KeyRange.All, new() { FromRevision = begin, WithPrevious = true }, patience.Token).Take(3).ToListAsync();
+        List<WatchBatch> batches = await store.WatchAsync(KeyRange.All, new() { FromRevision = begin, WithPrevious = true }, timeout.Token).Take(3).ToListAsync();
         Assert.Equal(
             ["Put a old", "Put b ", "Delete b 1"],
             batches.SelectMany(batch => batch.Events).Select(change => $"{change.Type} {change.Entry.KeyText} {change.Previous?.ValueText}"));

@@ -92,7 +92,7 @@ public sealed class SurvivalTests
     /// <returns>The revision of this method's last write.</returns>
     private static async Task<long> AssertKeptAsync(EmbeddedEngine engine, Written written)
     {
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         IKeyValueClient store = engine.Client;
         Assert.Equal("old", (await store.GetAtAsync("a", written.Kept))?.ValueText);
         Assert.Equal(written.Kept, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync("a", written.Compacted).AsTask())).CompactRevision);
@@ -111,8 +111,8 @@ public sealed class SurvivalTests
 
     private static async Task<IEnumerable<string>> EventsAsync(IKeyValueClient store, KeyRange keys, long from, int revisions)
     {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        List<WatchBatch> batches = await store.WatchAsync(keys, new() { FromRevision = from }, patience.Token).Take(revisions).ToListAsync();
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
+        List<WatchBatch> batches = await store.WatchAsync(keys, new() { FromRevision = from }, timeout.Token).Take(revisions).ToListAsync();
         return batches.Select(batch => string.Join(", ", batch.Events.Select(change => $"{change.Type} {change.Entry.KeyText}")));
     }
 

@@ -141,9 +141,9 @@ public sealed class WatchTests
     {
         await using EngineCluster cluster = await StartAsync(StateMachineKind.Memory);
         IKeyValueClient store = cluster.Any.Client;
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
         var options = new KeyWatchOptions { FromRevision = await store.PutAsync("other", "1") };
-        Task<WatchBatch> first = store.WatchAsync("key", options, patience.Token).FirstAsync().AsTask();
+        Task<WatchBatch> first = store.WatchAsync("key", options, timeout.Token).FirstAsync().AsTask();
         await using Watcher clock = await Watcher.BeginAsync(store, "key");
         await clock.NextAsync();
 

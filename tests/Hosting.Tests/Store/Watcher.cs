@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Store;
 /// <summary>A watch that has begun, and is read only when the test asks.</summary>
 internal sealed class Watcher : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _patience = new(EngineCluster.Patience);
+    private readonly CancellationTokenSource _patience = new(EngineCluster.WaitLimit);
     private readonly IAsyncEnumerator<WatchBatch> _batches;
 
     private Watcher(IKeyValueClient client, KeyRange keys, KeyWatchOptions options) =>

@@ -40,11 +40,11 @@ public sealed class BackgroundSyncTests : IDisposable
     {
         await HangAsync();
         for (int ticket = 2; ticket < BufferedEntriesMax; ticket++) _worker.Submit(Put(ticket));
-        await Patience.UntilAsync(() => Volatile.Read(ref _acknowledged) == BufferedEntriesMax - 1);
+        await TestWait.UntilAsync(() => Volatile.Read(ref _acknowledged) == BufferedEntriesMax - 1);
         Assert.Equal((BufferedEntriesMax - 1, 0), (_worker.BufferedEntries, _worker.Syncs));
 
         _disk.EndSync(fails: false);
-        await Patience.UntilAsync(() => _worker.BufferedEntries == 0);
+        await TestWait.UntilAsync(() => _worker.BufferedEntries == 0);
         Assert.Empty(_failures);
     }
 
@@ -57,7 +57,7 @@ public sealed class BackgroundSyncTests : IDisposable
         work.Add(Put(1));
         Assert.Equal(1, work.Step(TimeSpan.Zero).Ticket);
         work.Step(TimeSpan.Zero);
-        await _disk.Hangs.WaitAsync(Patience.Long);
+        await _disk.Hangs.WaitAsync(TestWait.Long);
         work.Add(Put(2));
         Assert.Equal(2, work.Step(interval / 2).Ticket);
 
@@ -65,7 +65,7 @@ public sealed class BackgroundSyncTests : IDisposable
         LogStep late = default;
         var writer = new Thread(() => late = work.Step(interval));
         writer.Start();
-        await Patience.UntilAsync(() => writer.ThreadState != ThreadState.Running);
+        await TestWait.UntilAsync(() => writer.ThreadState != ThreadState.Running);
         _disk.EndSync(fails: false);
         writer.Join();
         thread.Stop();
@@ -88,9 +88,9 @@ public sealed class BackgroundSyncTests : IDisposable
         };
         _disk.Writer = null;
         if (behind is not null) _worker.Submit(behind);
-        await Patience.UntilAsync(() => behind is null || _disk.Writer is { ThreadState: ThreadState.Background | ThreadState.WaitSleepJoin });
+        await TestWait.UntilAsync(() => behind is null || _disk.Writer is { ThreadState: ThreadState.Background | ThreadState.WaitSleepJoin });
         _disk.EndSync(fails: true);
-        await Patience.UntilAsync(() => !_failures.IsEmpty);
+        await TestWait.UntilAsync(() => !_failures.IsEmpty);
         _worker.Stop();
         _log.Dispose();
 
@@ -107,10 +107,10 @@ public sealed class BackgroundSyncTests : IDisposable
         for (int ticket = 1; ticket <= 3000 && _failures.IsEmpty; ticket++)
         {
             _worker.Submit(Put(ticket));
-            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _acknowledged) == ticket || !_failures.IsEmpty, Patience.Long));
+            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _acknowledged) == ticket || !_failures.IsEmpty, TestWait.Long));
         }
 
-        await Patience.UntilAsync(() => _worker.BufferedEntries == 0 || !_failures.IsEmpty);
+        await TestWait.UntilAsync(() => _worker.BufferedEntries == 0 || !_failures.IsEmpty);
         Assert.Empty(_failures);
     }
 
@@ -132,7 +132,7 @@ public sealed class BackgroundSyncTests : IDisposable
     private async Task HangAsync()
     {
         _worker.Submit(Put(1));
-        await _disk.Hangs.WaitAsync(Patience.Long);
+        await _disk.Hangs.WaitAsync(TestWait.Long);
     }
 
     private sealed class HangingDisk : IDisk

@@ -28,7 +28,7 @@ public sealed class DiskWorkerTests : IDisposable
         _log.Hang();
         for (long ticket = 1; ticket <= 10; ticket++) _worker.Submit(new PersistBatch { Ticket = ticket });
         _log.GoOn();
-        await Patience.UntilAsync(() => _durable.LastOrDefault() == 10);
+        await TestWait.UntilAsync(() => _durable.LastOrDefault() == 10);
         Assert.Equal([.. Enumerable.Range(1, 10).Select(ticket => $"write {ticket}")], _log.Calls.Where(call => call != "sync"));
         Assert.InRange(_worker.Syncs, 1, 2);
         Assert.Equal(_durable.Order(), _durable);
@@ -38,13 +38,13 @@ public sealed class DiskWorkerTests : IDisposable
     public async Task A_full_disk_is_waited_out_and_nothing_is_reported_as_durable_meanwhile()
     {
         _worker.Submit(new PersistBatch { Ticket = 1 });
-        await Patience.UntilAsync(() => _durable.Contains(1));
+        await TestWait.UntilAsync(() => _durable.Contains(1));
         _log.IsFull = true;
         _worker.Submit(new PersistBatch { Ticket = 2 });
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
         Assert.DoesNotContain(2, _durable);
         _log.IsFull = false;
-        await Patience.UntilAsync(() => _durable.Contains(2));
+        await TestWait.UntilAsync(() => _durable.Contains(2));
         Assert.Equal([true, false], _full);
         Assert.Empty(_failures);
     }
@@ -54,7 +54,7 @@ public sealed class DiskWorkerTests : IDisposable
     {
         _log.FailsSync = true;
         _worker.Submit(new PersistBatch { Ticket = 1 });
-        await Patience.UntilAsync(() => !_failures.IsEmpty);
+        await TestWait.UntilAsync(() => !_failures.IsEmpty);
         _log.FailsSync = false;
         _worker.Submit(new PersistBatch { Ticket = 2 });
         _worker.Stop();
@@ -76,12 +76,12 @@ public sealed class DiskWorkerTests : IDisposable
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 3, TimeSpan.FromMinutes(10), BufferedEntriesMax: 100));
         worker.Submit(Entries(1, 2));
-        await Patience.UntilAsync(() => _durable.Contains(1));
+        await TestWait.UntilAsync(() => _durable.Contains(1));
         Assert.Equal((0, 2), (worker.Syncs, worker.BufferedEntries));
         worker.Submit(Entries(2, 1));
-        await Patience.UntilAsync(() => worker.Syncs == 1);
+        await TestWait.UntilAsync(() => worker.Syncs == 1);
         Assert.Equal(["write 1", "write 2", "sync"], log.Calls);
-        await Patience.UntilAsync(() => worker.BufferedEntries == 0);
+        await TestWait.UntilAsync(() => worker.BufferedEntries == 0);
         worker.Stop();
     }
 
@@ -91,7 +91,7 @@ public sealed class DiskWorkerTests : IDisposable
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 1000, TimeSpan.FromMilliseconds(20), BufferedEntriesMax: 1000));
         worker.Submit(Entries(1, 1));
-        await Patience.UntilAsync(() => worker.Syncs == 1);
+        await TestWait.UntilAsync(() => worker.Syncs == 1);
         Assert.Equal(0, worker.BufferedEntries);
         worker.Stop();
     }
@@ -106,11 +106,11 @@ public sealed class DiskWorkerTests : IDisposable
         vote.HardState = new HardState(3, new NodeId(1));
         worker.Submit(vote);
         log.GoOn();
-        await Patience.UntilAsync(() => _durable.Contains(1));
+        await TestWait.UntilAsync(() => _durable.Contains(1));
         Assert.Equal(1, worker.Syncs);
         log.FailsSync = true;
         worker.Submit(Entries(2, 5));
-        await Patience.UntilAsync(() => !_failures.IsEmpty);
+        await TestWait.UntilAsync(() => !_failures.IsEmpty);
         Assert.DoesNotContain(2, _durable);
         worker.Stop();
     }
@@ -121,7 +121,7 @@ public sealed class DiskWorkerTests : IDisposable
         using var log = new ScriptedLog();
         DiskWorker<RealThreads> worker = Start(log, new FlushLimits(Threshold: 1000, TimeSpan.FromMinutes(10), BufferedEntriesMax: 1000));
         worker.Submit(Entries(1, 1));
-        await Patience.UntilAsync(() => _durable.Contains(1));
+        await TestWait.UntilAsync(() => _durable.Contains(1));
         worker.Stop();
         Assert.Equal(["write 1", "stop"], log.Calls);
     }
@@ -136,7 +136,7 @@ public sealed class DiskWorkerTests : IDisposable
             log, new LogWorkOptions(), "disk under test", _ => isBackground.TrySetResult(Thread.CurrentThread.IsBackground), _full.Enqueue, _failures.Enqueue);
         worker.Start();
         worker.Submit(Entries(1, 1));
-        bool found = await isBackground.Task.WaitAsync(Patience.Long);
+        bool found = await isBackground.Task.WaitAsync(TestWait.Long);
         worker.Stop();
         Assert.True(found);
     }

@@ -27,7 +27,7 @@ public sealed class FullDiskStopTests : IDisposable
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
         worker.Submit(Batch(2, term: 2, first: 3, count: 3, Large, truncateFrom: 3));
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
 
         // This batch fits the rest of the open segment. Writing it would leave entries that should have been overwritten before one of a newer term.
         worker.Submit(Batch(3, term: 2, first: 6, count: 1, 10));
@@ -44,7 +44,7 @@ public sealed class FullDiskStopTests : IDisposable
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
         worker.Submit(Batch(2, term: 1, first: 6, count: 3, Large));
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
         worker.Submit(Batch(3, term: 1, first: 9, count: 1, 10));
         StopInTime(worker);
         Assert.Empty(_failures);
@@ -58,7 +58,7 @@ public sealed class FullDiskStopTests : IDisposable
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
         worker.Submit(Batch(2, term: 1, first: 6, count: 2, Large));
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
         worker.Submit(Batch(3, term: 1, first: 8, count: 2, Large));
         TimeSpan used = Process.GetCurrentProcess().TotalProcessorTime;
         StopInTime(worker);
@@ -73,7 +73,7 @@ public sealed class FullDiskStopTests : IDisposable
         DiskWorker<RealThreads> worker = await FilledUpAsync(log);
         worker.Submit(Batch(2, term: 1, first: 6, count: 1, Large));
         worker.Submit(Batch(3, term: 1, first: 7, count: 1, Large));
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
         _disk.CapacityBytes = long.MaxValue;
         StopInTime(worker);
         Assert.Equal(3, _durable.Last());
@@ -87,12 +87,12 @@ public sealed class FullDiskStopTests : IDisposable
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = Start(log);
         for (int i = 1; i <= 6; i++) worker.Submit(Batch(i, term: 1, first: i, count: 1, Large));
-        await Patience.UntilAsync(() => _durable.LastOrDefault() == 6);
+        await TestWait.UntilAsync(() => _durable.LastOrDefault() == 6);
         _disk.CapacityBytes = _disk.UsedBytes;
         worker.Submit(Batch(7, term: 1, first: 7, count: 1, Large));
-        await Patience.UntilAsync(() => _full.Contains(true));
+        await TestWait.UntilAsync(() => _full.Contains(true));
         worker.Submit(new PersistBatch { Ticket = 8, DropBefore = 6 });
-        await Patience.UntilAsync(() => _durable.LastOrDefault() == 8);
+        await TestWait.UntilAsync(() => _durable.LastOrDefault() == 8);
         Assert.Equal([true, false], _full);
         StopInTime(worker);
         log.Dispose();
@@ -127,7 +127,7 @@ public sealed class FullDiskStopTests : IDisposable
     {
         DiskWorker<RealThreads> worker = Start(log);
         worker.Submit(Batch(1, term: 1, first: 1, count: 5, 10));
-        await Patience.UntilAsync(() => _durable.Contains(1));
+        await TestWait.UntilAsync(() => _durable.Contains(1));
         _disk.CapacityBytes = _disk.UsedBytes;
         return worker;
     }

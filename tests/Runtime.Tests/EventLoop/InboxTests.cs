@@ -39,7 +39,7 @@ public sealed class InboxTests
         Task capacity = inbox.WaitForCapacityAsync();
         Assert.False(capacity.IsCompleted);
         inbox.Take(_output, TimeSpan.Zero);
-        await capacity.WaitAsync(Patience.Long);
+        await capacity.WaitAsync(TestWait.Long);
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(60)));
         Assert.Equal(PostResult.Full, inbox.TryPost(Frames(60)));
         Assert.True(inbox.Post(InboxItem.Persisted(1)));
@@ -71,7 +71,7 @@ public sealed class InboxTests
         Assert.Equal(PostResult.Accepted, inbox.TryPost(Frames(10)));
         Task capacity = inbox.WaitForCapacityAsync();
         inbox.Close();
-        await capacity.WaitAsync(Patience.Long);
+        await capacity.WaitAsync(TestWait.Long);
         Assert.Equal(PostResult.Closed, inbox.TryPost(Frames(1)));
         Assert.False(inbox.Post(InboxItem.Persisted(1)));
         Assert.Equal(1, inbox.Take(_output, TimeSpan.FromDays(1)));
@@ -85,9 +85,9 @@ public sealed class InboxTests
         var taken = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         var consumer = new Thread(() => taken.SetResult(inbox.Take(_output, TimeSpan.FromDays(1)))) { IsBackground = true };
         consumer.Start();
-        await Patience.UntilAsync(() => consumer.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+        await TestWait.UntilAsync(() => consumer.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
         inbox.Post(InboxItem.Persisted(1));
-        Assert.Equal(1, await taken.Task.WaitAsync(Patience.Long));
+        Assert.Equal(1, await taken.Task.WaitAsync(TestWait.Long));
     }
 
     private static InboxItem Frames(int length) => InboxItem.PeerFrames(new NodeId(1), default, new byte[length], length);

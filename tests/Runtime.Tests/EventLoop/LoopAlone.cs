@@ -64,18 +64,18 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
         var command = KeyValueCommand.Put(System.Text.Encoding.UTF8.GetBytes(key), System.Text.Encoding.UTF8.GetBytes(value));
         var bytes = new CommandBuffer(command.Size);
         command.Write(bytes.Span);
-        PostResult posted = Loop.TrySubmitOperation(waiter, bytes, _clock.Now + Patience.Long);
-        return posted == PostResult.Accepted ? await waiter.Outcome.Task.WaitAsync(Patience.Long) : OperationOutcome.NoLeader;
+        PostResult posted = Loop.TrySubmitOperation(waiter, bytes, _clock.Now + TestWait.Long);
+        return posted == PostResult.Accepted ? await waiter.Outcome.Task.WaitAsync(TestWait.Long) : OperationOutcome.NoLeader;
     }
 
     public async Task<ReadStatus> ReadAsync(ReadConsistency consistency)
     {
         var waiter = new ReadWaiter();
         Assert.Equal(PostResult.Accepted, Loop.TrySubmitRead(waiter, consistency));
-        return await waiter.Status.Task.WaitAsync(Patience.Long);
+        return await waiter.Status.Task.WaitAsync(TestWait.Long);
     }
 
-    public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(Patience.Long);
+    public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(TestWait.Long);
 
     /// <summary>Discards the node's responses to a non-member whose frames a test has posted.</summary>
     public void Send(NodeId target, ReadOnlySpan<byte> frame)

@@ -33,8 +33,8 @@ public sealed class LoopPairTests
         first.Loop.Start();
         second.Loop.Start();
 
-        await Waiting.UntilAsync(async () => await first.PutAsync().WaitAsync(Patience.Long) == OperationOutcome.Applied);
-        await Patience.UntilAsync(() => second.Store.View().Count == 1 && first.Told.Any(told => told.History.IsFormed));
+        await Waiting.UntilAsync(async () => await first.PutAsync().WaitAsync(TestWait.Long) == OperationOutcome.Applied);
+        await TestWait.UntilAsync(() => second.Store.View().Count == 1 && first.Told.Any(told => told.History.IsFormed));
         await first.Loop.StopAsync();
         DirectoryStamp[] told = [.. first.Told];
         Assert.DoesNotContain(told.Zip(told.Skip(1)), pair => pair.First == pair.Second);
@@ -83,7 +83,7 @@ public sealed class LoopPairTests
             var bytes = new CommandBuffer(command.Size);
             command.Write(bytes.Span);
             var waiter = new OperationWaiter();
-            Assert.Equal(PostResult.Accepted, Loop.TrySubmitOperation(waiter, bytes, _clock.Now + Patience.Long));
+            Assert.Equal(PostResult.Accepted, Loop.TrySubmitOperation(waiter, bytes, _clock.Now + TestWait.Long));
             return waiter.Outcome.Task;
         }
 
@@ -112,6 +112,6 @@ public sealed class LoopPairTests
         {
         }
 
-        public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(Patience.Long);
+        public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(TestWait.Long);
     }
 }

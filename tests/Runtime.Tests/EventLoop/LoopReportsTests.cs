@@ -28,7 +28,7 @@ public sealed class LoopReportsTests
 
         alone.Loop.Start();
         await alone.PutAsync("a", "1");
-        await Patience.UntilAsync(() => counters[NodeNumber.AppliedIndex] > 0 && counters.Role == Role.Leader);
+        await TestWait.UntilAsync(() => counters[NodeNumber.AppliedIndex] > 0 && counters.Role == Role.Leader);
         await alone.Loop.CallAsync((node, _) => node.IsStorageFull = true);
         var caller = new Caller();
         alone.Loop.TrySubmitCommand(caller, 1, EntryKind.Command, new byte[1]);
@@ -38,7 +38,7 @@ public sealed class LoopReportsTests
         Assert.True(rejected > 0);
         Assert.Equal((3L, DirectoryStanding.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
         Assert.True(alone.Loop.DiskSyncs > 0);
-        await Patience.UntilAsync(() => alone.SyncsTold == alone.Loop.DiskSyncs);
+        await TestWait.UntilAsync(() => alone.SyncsTold == alone.Loop.DiskSyncs);
     }
 
     [Fact]
@@ -59,11 +59,11 @@ public sealed class LoopReportsTests
         await alone.PutAsync("a", "1");
         log.IsFull = true;
         Task<OperationOutcome> held = alone.PutAsync("b", "2");
-        await Patience.UntilAsync(() => alone.Events.Contains(new LogRoomChange(true)));
+        await TestWait.UntilAsync(() => alone.Events.Contains(new LogRoomChange(true)));
         Assert.True(await alone.Loop.CallAsync((node, _) => node.IsStorageFull));
         log.IsFull = false;
         await held;
-        await Patience.UntilAsync(() => alone.Events.Contains(new LogRoomChange(false)));
+        await TestWait.UntilAsync(() => alone.Events.Contains(new LogRoomChange(false)));
         Assert.Equal([new LogRoomChange(true), new LogRoomChange(false)], alone.Events.OfType<LogRoomChange>());
     }
 
@@ -73,7 +73,7 @@ public sealed class LoopReportsTests
         using var log = new ScriptedLog { Free = 8 << 20 };
         await using var alone = new LoopAlone(log);
         await alone.PutAsync("a", "1");
-        await Patience.UntilAsync(() => alone.Events.OfType<SnapshotResult.Saved>().Any() && alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
+        await TestWait.UntilAsync(() => alone.Events.OfType<SnapshotResult.Saved>().Any() && alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
     }
 
     [Fact]
@@ -82,11 +82,11 @@ public sealed class LoopReportsTests
         using var log = new ScriptedLog { Scrubbed = new ScrubStep(7, EndsPass: true, Damage: "for the test", DropThrough: 1) };
         await using var alone = new LoopAlone(log, new NodeLoopOptions { Scrub = Eager });
         await alone.PutAsync("a", "1");
-        await Patience.UntilAsync(() => alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
+        await TestWait.UntilAsync(() => alone.Loop.Counters[NodeNumber.SnapshotIndex] > 0);
         Assert.Contains(log.Scrubbed, alone.Scrubbed);
 
         // The snapshot is read again by its own thread.
-        await Patience.UntilAsync(() => alone.Scrubbed.Any(step => step is { Bytes: > 0, Damage: "" }));
+        await TestWait.UntilAsync(() => alone.Scrubbed.Any(step => step is { Bytes: > 0, Damage: "" }));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class LoopReportsTests
         await alone.Loop.CallAsync((node, _) => node.IsStorageFull = true);
         var caller = new Caller { Flusher = alone.Loop };
         Assert.Equal(PostResult.Accepted, alone.Loop.TrySubmitCommand(caller, 5, EntryKind.Command, new byte[1]));
-        await Patience.UntilAsync(() => caller.Heard.Contains("flush"));
+        await TestWait.UntilAsync(() => caller.Heard.Contains("flush"));
         await alone.ReadAsync(ReadConsistency.Linearizable);
         await alone.Loop.StopAsync();
         Assert.Equal(["command 5", "flush"], caller.Heard.Select(heard => string.Join(' ', heard.Split(' ').Take(2))));
@@ -123,9 +123,9 @@ public sealed class LoopReportsTests
         alone.Loop.PostGreeting(new NodeId(2), default);
         Task<int> behind = alone.Loop.CallAsync((_, _) => 0);
         alone.Loop.Start();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => failing.WaitAsync(Patience.Long));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => behind.WaitAsync(Patience.Long));
-        await alone.Loop.StopAsync().WaitAsync(Patience.Long);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => failing.WaitAsync(TestWait.Long));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => behind.WaitAsync(TestWait.Long));
+        await alone.Loop.StopAsync().WaitAsync(TestWait.Long);
 
         IEnumerable<string> responses = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
         Assert.Equal([.. responses, .. Enumerable.Repeat("flush", 4)], caller.Heard);
@@ -140,7 +140,7 @@ public sealed class LoopReportsTests
         using var log = new ScriptedLog();
         await using var alone = new LoopAlone(log);
         await alone.PutAsync("a", "1");
-        await Patience.UntilAsync(() => alone.Loop.TryGet(alone.Store, ReadConsistency.Lease, "a"u8, out var record) && record is not null);
+        await TestWait.UntilAsync(() => alone.Loop.TryGet(alone.Store, ReadConsistency.Lease, "a"u8, out var record) && record is not null);
         if (hasFailed)
         {
             log.FailsSync = true;
@@ -161,6 +161,6 @@ public sealed class LoopReportsTests
 
         // More calls than may wait concurrently, so each must release its slot.
         for (int call = 0; call < 100; call++)
-            await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long));
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync((_, _) => 0).WaitAsync(TestWait.Long));
     }
 }

@@ -31,7 +31,7 @@ public sealed class NodeLoopTests
         await using var alone = new LoopAlone(new MemoryLog());
         using var goOn = new ManualResetEventSlim();
         using var giveUp = new CancellationTokenSource();
-        Task hanging = alone.Loop.CallAsync((_, _) => goOn.Wait(Patience.Long));
+        Task hanging = alone.Loop.CallAsync((_, _) => goOn.Wait(TestWait.Long));
         int ran = 0;
         Task calls = Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => alone.Loop.CallAsync((_, _) => ++ran, giveUp.Token)));
         await giveUp.CancelAsync();
@@ -73,12 +73,12 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         log.Hang();
         Task<OperationOutcome> waiting = alone.PutAsync("b", "2");
-        await alone.Loop.StopAsync().WaitAsync(Patience.Long);
+        await alone.Loop.StopAsync().WaitAsync(TestWait.Long);
         Assert.Equal(OperationOutcome.Unknown, await waiting);
         Assert.False(alone.Loop.StorageReleased.IsCompleted);
 
         log.GoOn();
-        await alone.Loop.StorageReleased.WaitAsync(Patience.Long);
+        await alone.Loop.StorageReleased.WaitAsync(TestWait.Long);
         Assert.Equal(1, alone.Store.View().Count);
     }
 
@@ -92,12 +92,12 @@ public sealed class NodeLoopTests
 
         // The write that finds the disk full waits for free space. Later writes are rejected.
         Task<OperationOutcome> first = alone.PutAsync("b", "2");
-        await Patience.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
+        await TestWait.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
         Assert.Equal(OperationOutcome.StorageFull, await alone.PutAsync("c", "3"));
         Assert.Equal(ReadStatus.Ready, await alone.ReadAsync(ReadConsistency.Lease));
 
         log.IsFull = false;
-        Assert.Equal(OperationOutcome.Applied, await first.WaitAsync(Patience.Long));
+        Assert.Equal(OperationOutcome.Applied, await first.WaitAsync(TestWait.Long));
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("c", "3"));
     }
 
@@ -111,7 +111,7 @@ public sealed class NodeLoopTests
             Invariant.Broken("for the test");
             return 0;
         });
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => broken.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => broken.WaitAsync(TestWait.Long));
         Assert.IsType<InvariantViolationException>(await NodeWatch.TakeAsync(alone.Fatal));
     }
 
@@ -122,17 +122,17 @@ public sealed class NodeLoopTests
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         using var allAreThere = new ManualResetEventSlim();
-        Task<bool> holding = alone.Loop.CallAsync((_, _) => allAreThere.Wait(Patience.Long));
+        Task<bool> holding = alone.Loop.CallAsync((_, _) => allAreThere.Wait(TestWait.Long));
         Task<int> breaking = alone.Loop.CallAsync<int>((_, _) => throw new InvalidOperationException("for the test"));
         Task<OperationOutcome> write = alone.PutAsync("b", "2");
         Task<ReadStatus> read = alone.ReadAsync(ReadConsistency.Linearizable);
         Task<int> call = alone.Loop.CallAsync((_, _) => 1);
         allAreThere.Set();
         Assert.True(await holding);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => breaking.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => breaking.WaitAsync(TestWait.Long));
         Assert.Equal(OperationOutcome.NoLeader, await write);
         Assert.Equal(ReadStatus.Stopping, await read);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(Patience.Long));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(TestWait.Long));
         Assert.IsType<InvalidOperationException>(await NodeWatch.TakeAsync(alone.Fatal));
     }
 
@@ -143,7 +143,7 @@ public sealed class NodeLoopTests
         await alone.PutAsync("a", "1");
         Task<OperationOutcome>[] under = [.. Enumerable.Range(0, 1000).Select(i => alone.PutAsync($"key{i}", "value"))];
         await alone.DisposeAsync();
-        OperationOutcome[] outcomes = await Task.WhenAll(under).WaitAsync(Patience.Long);
+        OperationOutcome[] outcomes = await Task.WhenAll(under).WaitAsync(TestWait.Long);
         Assert.All(outcomes, outcome => Assert.Contains(outcome, new[] { OperationOutcome.Applied, OperationOutcome.Unknown, OperationOutcome.NoLeader }));
         Assert.True(alone.Store.View().Count >= outcomes.Count(outcome => outcome == OperationOutcome.Applied));
     }
@@ -165,9 +165,9 @@ public sealed class NodeLoopTests
             await Task.Delay(5);
         }
 
-        await Patience.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
+        await TestWait.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
         await alone.DisposeAsync();
-        await Task.WhenAll(under).WaitAsync(Patience.Long);
+        await Task.WhenAll(under).WaitAsync(TestWait.Long);
         log.Dispose();
         using var again = new WriteAheadLog(disk.Copy(), options);
         var found = new List<long>();

@@ -15,7 +15,7 @@ public sealed class StopAndCancelTests
     [Fact]
     public async Task A_loop_that_was_never_started_releases_its_storage_and_accepts_no_work()
     {
-        await using var alone = new LoopAlone(new MemoryLog(), new NodeLoopOptions { ThreadsEnd = Patience.Long }, isStarted: false);
+        await using var alone = new LoopAlone(new MemoryLog(), new NodeLoopOptions { ThreadsEnd = TestWait.Long }, isStarted: false);
         await alone.Loop.StopAsync();
         Assert.True(alone.Loop.StorageReleased.IsCompletedSuccessfully);
         Assert.Equal(OperationOutcome.NoLeader, await alone.PutAsync("a", "1"));
@@ -36,7 +36,7 @@ public sealed class StopAndCancelTests
             Assert.IsType<IOException>(await NodeWatch.TakeAsync(alone.Fatal));
         }
 
-        await alone.Loop.StopAsync().WaitAsync(Patience.Long);
+        await alone.Loop.StopAsync().WaitAsync(TestWait.Long);
         Assert.Equal((Role.Follower, NodeId.None), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
     }
 
@@ -86,11 +86,11 @@ public sealed class StopAndCancelTests
             resting.TrySetResult();
             return ++asked < Spinning ? TimeSpan.MaxValue : TimeSpan.Zero;
         }));
-        await resting.Task.WaitAsync(Patience.Long);
+        await resting.Task.WaitAsync(TestWait.Long);
         submissions.Submit(1);
         submissions.Stop();
         submissions.Submit(2);
-        await rest.WaitAsync(Patience.Long);
+        await rest.WaitAsync(TestWait.Long);
         Assert.InRange(asked, 1, Spinning - 1);
         Assert.Equal(1, Assert.Single(submissions.Take(() => TimeSpan.Zero, out bool isStopping)));
         Assert.True(isStopping);
@@ -99,6 +99,6 @@ public sealed class StopAndCancelTests
     /// <summary>Waits for the end of the pass that takes everything posted so far.</summary>
     private static async Task PassesAsync(LoopAlone alone)
     {
-        for (int pass = 0; pass < 3; pass++) await alone.Loop.CallAsync((_, _) => 0).WaitAsync(Patience.Long);
+        for (int pass = 0; pass < 3; pass++) await alone.Loop.CallAsync((_, _) => 0).WaitAsync(TestWait.Long);
     }
 }

@@ -28,7 +28,7 @@ public sealed class SnapshotWorkerTests : IDisposable
         });
         worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
         worker.Start();
-        await Patience.UntilAsync(() => _results.Count >= 2 || !_failures.IsEmpty);
+        await TestWait.UntilAsync(() => _results.Count >= 2 || !_failures.IsEmpty);
         worker.Stop();
         Assert.Empty(_failures);
         SnapshotId saved = Assert.IsType<SnapshotResult.Saved>(_results.First()).Snapshot;
@@ -49,8 +49,8 @@ public sealed class SnapshotWorkerTests : IDisposable
         });
         worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
         worker.Start();
-        await Patience.UntilAsync(() => !_results.IsEmpty);
-        await Task.Run(worker.Stop).WaitAsync(Patience.Long);
+        await TestWait.UntilAsync(() => !_results.IsEmpty);
+        await Task.Run(worker.Stop).WaitAsync(TestWait.Long);
         Assert.Empty(_failures);
     }
 
@@ -65,7 +65,7 @@ public sealed class SnapshotWorkerTests : IDisposable
         });
         worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
         worker.Start();
-        Assert.True(await isAtWork.WaitAsync(Patience.Long));
+        Assert.True(await isAtWork.WaitAsync(TestWait.Long));
         worker.Stop();
         Assert.Equal("for the test", Assert.Single(_failures).Message);
     }

@@ -152,7 +152,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     private void AssertNoMistake() => Assert.True(_mistakes.Count == 0, string.Join('\n', _mistakes));
 
     private DEngineClient Connect(string? user, string? password) =>
-        new(new DEngineClientOptions { Endpoints = [node.Address], RequestTimeout = RealCluster.Patience, User = user, Password = password });
+        new(new DEngineClientOptions { Endpoints = [node.Address], RequestTimeout = RealCluster.WaitLimit, User = user, Password = password });
 
     private async Task TryAsync(string operation, Need need, string template, Func<Attempt, Task<string>> ask)
     {

@@ -22,7 +22,7 @@ internal static class JsonCalls
         Marshaller<IMessage> messages = new(message => message.ToByteArray(), bytes => method.OutputType.Parser.ParseFrom(bytes));
         AsyncDuplexStreamingCall<IMessage, IMessage> call = node.Channel.CreateCallInvoker().AsyncDuplexStreamingCall(
             new Method<IMessage, IMessage>(MethodType.DuplexStreaming, method.Service.FullName, method.Name, messages, messages), null,
-            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + RealCluster.Patience));
+            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + RealCluster.WaitLimit));
         await call.RequestStream.WriteAsync(JsonParser.Default.Parse(json.Replace('\'', '"'), method.InputType));
         await call.RequestStream.CompleteAsync();
         return call;

@@ -57,7 +57,7 @@ public sealed class NotReadyInsteadOfDeniedTests : IDisposable
     {
         using RealCluster cluster = await RealCluster.StartAsync(3);
         foreach (string[] step in (string[][])[["user", "add", "root:secret"], ["auth", "enable"]]) Assert.Equal(0, (await cluster.Run(step)).ExitCode);
-        string[] asRoot = ["--user", "root:secret", "--timeout", $"{RealCluster.Patience.TotalSeconds}", "--endpoints"];
+        string[] asRoot = ["--user", "root:secret", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}", "--endpoints"];
         Assert.Equal(0, (await Session.Run(["put", "k", "v", .. asRoot, cluster.Addresses[2]])).ExitCode);
         using HttpResponseMessage login = await _http.PostAsJsonAsync(
             new Uri($"http://{cluster.Addresses[2]}/login"), new { user = "root", password = "secret" });
@@ -94,7 +94,7 @@ public sealed class NotReadyInsteadOfDeniedTests : IDisposable
         Assert.Equal(ErrorCodes.AuthNotEnabled, (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString());
 
         Session shown = await Session.Run(
-            "cluster", "--user", "root:secret", "--timeout", $"{RealCluster.Patience.TotalSeconds}", "--endpoints", cluster.Endpoints[0]);
+            "cluster", "--user", "root:secret", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}", "--endpoints", cluster.Endpoints[0]);
 
         Assert.Contains(cluster.Endpoints[1], shown.Out, StringComparison.Ordinal);
     }

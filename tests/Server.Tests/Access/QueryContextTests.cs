@@ -46,8 +46,8 @@ public sealed class QueryContextTests
 
             // An idle leader writes an entry only every two seconds, so these times cannot come from entries.
             HashSet<TimeSpan> times = [];
-            using var patience = new CancellationTokenSource(Waiting.Limit);
-            while (times.Count < 100) times.Add((seen = await desk.QueryAsync(new Look(), ReadConsistency.Eventual, patience.Token)).Time);
+            using var timeout = new CancellationTokenSource(Waiting.Limit);
+            while (times.Count < 100) times.Add((seen = await desk.QueryAsync(new Look(), ReadConsistency.Eventual, timeout.Token)).Time);
             Assert.InRange(seen.Date, stamped.Date - TimeSpan.FromSeconds(1), stamped.Date + Waiting.Limit);
         }
     }

@@ -70,6 +70,6 @@ public sealed class SecuredNode : IAsyncLifetime
         if (token is not null) request.Headers.TryAddWithoutValidation("Authorization", token);
         using HttpResponseMessage response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using StreamReader lines = new(await response.Content.ReadAsStreamAsync());
-        return ((int)response.StatusCode, await lines.ReadLineAsync().WaitAsync(RealCluster.Patience) ?? "");
+        return ((int)response.StatusCode, await lines.ReadLineAsync().WaitAsync(RealCluster.WaitLimit) ?? "");
     }
 }

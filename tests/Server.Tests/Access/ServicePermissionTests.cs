@@ -98,7 +98,7 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
     private DEngineClient Connect(string user) => new(new DEngineClientOptions
     {
         Endpoints = [node.Address],
-        RequestTimeout = RealCluster.Patience,
+        RequestTimeout = RealCluster.WaitLimit,
         User = user,
         Password = SecuredNode.PasswordOf(user),
     });

@@ -96,7 +96,7 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
         string fixedEnd = await LogInAsync(1);
         for (var waited = Stopwatch.StartNew(); await SendAsync(1, HttpMethod.Get, "/get?key=own/k", fixedEnd) != HttpStatusCode.Unauthorized; await Task.Delay(50))
         {
-            Assert.True(waited.Elapsed < RealCluster.Patience, "a token of the HTTP API does not end");
+            Assert.True(waited.Elapsed < RealCluster.WaitLimit, "a token of the HTTP API does not end");
             await step();
         }
 

@@ -195,7 +195,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
         await SignalAsync("STOP", holder.Id);
 
-        await using (await Store.LockAsync(_name).AsTask().WaitAsync(RealCluster.Patience)) Assert.Null(StateOf("worker"));
+        await using (await Store.LockAsync(_name).AsTask().WaitAsync(RealCluster.WaitLimit)) Assert.Null(StateOf("worker"));
         await SignalAsync("CONT", holder.Id);
         Assert.Equal(3, await ExitCodeAsync(holder));
         Assert.Contains("was lost", Said, StringComparison.Ordinal);
@@ -413,7 +413,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     /// <summary>Waits for the exit, and also for the end of the output, which every process of the job holds open.</summary>
     private async Task<int> ExitCodeAsync(Process process)
     {
-        await Task.WhenAll(process.WaitForExitAsync(), _started[process]).WaitAsync(RealCluster.Patience);
+        await Task.WhenAll(process.WaitForExitAsync(), _started[process]).WaitAsync(RealCluster.WaitLimit);
         return process.ExitCode;
     }
 

@@ -81,7 +81,7 @@ public sealed class ReachTests
             await client.ConnectAsync(endpoint);
             await client.GetStream().WriteAsync("\r\n\r\nGET /healthz HTTP/1.1\r\nHost: node\r\n\r\n"u8.ToArray());
             using StreamReader response = new(client.GetStream());
-            Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync().WaitAsync(RealCluster.Patience));
+            Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync().WaitAsync(RealCluster.WaitLimit));
         }
     }
 

@@ -76,7 +76,7 @@ public sealed partial class RunbookCommandTests
         {
             using StringWriter output = new();
             Terminal terminal = new(output, output) { Variable = environment.GetValueOrDefault };
-            int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' ').Select(Fill)], terminal).WaitAsync(RealCluster.Patience);
+            int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' ').Select(Fill)], terminal).WaitAsync(RealCluster.WaitLimit);
 
             bool works = SyntaxOnly.Any(verb => command.StartsWith(verb, StringComparison.Ordinal))
                 ? !output.ToString().Contains("for usage", StringComparison.Ordinal)

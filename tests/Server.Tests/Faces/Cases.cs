@@ -23,7 +23,7 @@ internal static class Cases
     {
         try
         {
-            await call.WaitAsync(2 * RealCluster.Patience);
+            await call.WaitAsync(2 * RealCluster.WaitLimit);
             return Ok;
         }
         catch (DEngineException error)

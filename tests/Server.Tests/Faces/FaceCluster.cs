@@ -41,7 +41,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
         }
     }
 
-    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.Patience) with { LoggerFactory = Loggers }, configure);
+    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.WaitLimit) with { LoggerFactory = Loggers }, configure);
 
     public virtual async Task DisposeAsync()
     {
@@ -72,8 +72,8 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
                 DiscoversMembers = false,
                 User = user,
                 Password = password,
-                RequestTimeout = timeout ?? RealCluster.Patience,
-                SilenceTimeout = RealCluster.Patience,
+                RequestTimeout = timeout ?? RealCluster.WaitLimit,
+                SilenceTimeout = RealCluster.WaitLimit,
                 KeyBytesMax = 1 << 16,
                 ValueBytesMax = 2 << 20,
             })),

@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Faces;
 /// <summary>A watch that has begun.</summary>
 internal sealed class Watching : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _patience = new(RealCluster.Patience);
+    private readonly CancellationTokenSource _patience = new(RealCluster.WaitLimit);
     private readonly IAsyncEnumerator<WatchBatch> _batches;
 
     private Watching(IKeyValueClient store, KeyRange keys, KeyWatchOptions options) =>

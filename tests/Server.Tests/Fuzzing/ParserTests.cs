@@ -5,7 +5,7 @@ public sealed class ParserTests
     private const int Mutations = 1000;
 
     /// <summary>Only a parser that hangs takes so long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>Lengths and numbers at their limits, in binary and as text, and text that is not well formed.</summary>
     private static readonly byte[][] Edges =
@@ -44,7 +44,7 @@ public sealed class ParserTests
                 for (int changes = random.Next(1, 4); changes > 0 && input.Length > 0; changes--) input = Mutate(input, random);
                 if (!target.Run(input)) rejected++;
             }
-        }).WaitAsync(Patience));
+        }).WaitAsync(WaitLimit));
         Assert.True(failure is null, $"The input {Convert.ToHexString(input)} ends in {failure}");
         Assert.InRange(rejected, 1, Mutations - 1);
     }

@@ -102,7 +102,7 @@ public sealed class ConnectionCostTests
             IKeyValueClient first = cluster.Connect(face, user: "root");
             await first.PutAsync("key", "first");
             using Socket oldest = await ConnectAsync(cluster);
-            Task closed = SendUntilClosedAsync(oldest, Http2Calls(Range, calls: 0, endsHeaders: true), RealCluster.Patience);
+            Task closed = SendUntilClosedAsync(oldest, Http2Calls(Range, calls: 0, endsHeaders: true), RealCluster.WaitLimit);
             await RealCluster.UntilAsync(() => Task.FromResult(cluster.Leader.Metrics.ClientConnections == 2));
             using Socket second = await ConnectAsync(cluster), third = await ConnectAsync(cluster);
             foreach (Socket stranger in (Socket[])[second, third]) await stranger.SendAsync(Http2Calls(Range, calls: 0, endsHeaders: true));
@@ -122,7 +122,7 @@ public sealed class ConnectionCostTests
     private static async Task WatchAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> stream)
     {
         await stream.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GrpcNode.Utf8("key") } });
-        Assert.False((await GrpcNode.NextAsync(stream.ResponseStream).WaitAsync(RealCluster.Patience)).Canceled);
+        Assert.False((await GrpcNode.NextAsync(stream.ResponseStream).WaitAsync(RealCluster.WaitLimit)).Canceled);
     }
 
     private static async Task<Socket> ConnectAsync(FaceCluster cluster)
@@ -133,9 +133,9 @@ public sealed class ConnectionCostTests
     }
 
     /// <summary>Sends bytes, and waits for the node to close the socket. The default limit is below Kestrel's own 30 s header timeout.</summary>
-    private static async Task SendUntilClosedAsync(Socket socket, byte[] bytes, TimeSpan? patience = null)
+    private static async Task SendUntilClosedAsync(Socket socket, byte[] bytes, TimeSpan? timeout = null)
     {
-        using CancellationTokenSource deadline = new(patience ?? TimeSpan.FromSeconds(25));
+        using CancellationTokenSource deadline = new(timeout ?? TimeSpan.FromSeconds(25));
         await using NetworkStream stream = new(socket);
         Task reading = stream.CopyToAsync(Stream.Null, deadline.Token);
         Exception? end = await Record.ExceptionAsync(() => Task.WhenAll(reading, stream.WriteAsync(bytes, deadline.Token).AsTask()));

@@ -16,7 +16,7 @@ public sealed class ContainerTests
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts + "[storage]\nstate_machine = 'memory'", Limited);
         int away = (await cluster.LeaderAsync() % 3) + 1;
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         int keys = 0;
         await Assert.ThrowsAsync<StorageFullException>(async () =>
         {
@@ -41,7 +41,7 @@ public sealed class ContainerTests
     public async Task A_store_larger_than_the_heap_is_saved_inspected_and_restored_in_that_heap(string kind)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{kind}'", Limited);
-        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
+        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit }))
         {
             for (int key = 0; key < 219; key++) await client.PutAsync(Encoding.UTF8.GetBytes($"k{key}"), new byte[1 << 20]);
         }

@@ -95,7 +95,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         await using (await Flood.StartAsync(ports[0], Connections, kind.Opening))
         await using (await Flood.StartAsync(ports[1], Connections / 4, kind.Opening))
         {
-            for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors < 400; await PutAsync(third))
+            for (DateTime end = DateTime.UtcNow + RealCluster.WaitLimit; _cluster[node].Descriptors < 400; await PutAsync(third))
                 Assert.True(DateTime.UtcNow < end, "the flood does not arrive");
             await _cluster[restarted].KillAsync();
             Start(restarted);
@@ -117,7 +117,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
                 + $"and ready {back.TotalMilliseconds:0} ms after it listens");
         }
 
-        for (DateTime end = DateTime.UtcNow + RealCluster.Patience; _cluster[node].Descriptors > 230; await Task.Delay(50))
+        for (DateTime end = DateTime.UtcNow + RealCluster.WaitLimit; _cluster[node].Descriptors > 230; await Task.Delay(50))
             Assert.True(DateTime.UtcNow < end, $"{_cluster[node].Descriptors} descriptors stay");
         await PutAsync(node);
     }

@@ -46,13 +46,13 @@ public sealed class FullStoreConnectionTests : IDisposable
         _sockets.Add(socket);
         await socket.ConnectAsync(IPEndPoint.Parse(_cluster.Addresses[0]));
         await socket.SendAsync("GET /get?key=ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
-        Assert.True(await socket.ReceiveAsync(new byte[4096]).WaitAsync(RealCluster.Patience) > 0);
+        Assert.True(await socket.ReceiveAsync(new byte[4096]).WaitAsync(RealCluster.WaitLimit) > 0);
     }
 
     /// <summary>Uses long keys, because values are stored on disk.</summary>
     private async Task FillAsync()
     {
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         await Task.WhenAll(Enumerable.Range(0, 64).Select(writer => Assert.ThrowsAsync<StorageFullException>(async () =>
         {
             for (int i = 0; i < 100_000; i++) await client.PutAsync($"{writer}/{i}".PadRight(1000, 'k'), "v");

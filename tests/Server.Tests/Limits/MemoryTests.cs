@@ -46,7 +46,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
                 if (outcome != "ok") await Task.Delay(1000);
             }
-            while (DateTime.UtcNow < end + (outcomes.ContainsKey("ok") ? TimeSpan.Zero : RealCluster.Patience));
+            while (DateTime.UtcNow < end + (outcomes.ContainsKey("ok") ? TimeSpan.Zero : RealCluster.WaitLimit));
         })));
         await CheckAsync(cluster, $"400 {way} writers of 1 MiB, {string.Join(", ", outcomes.Select(pair => $"{pair.Value} {pair.Key}"))}");
         Assert.Superset(new HashSet<string> { "ok", ErrorCodes.Overloaded }, outcomes.Keys.ToHashSet());
@@ -58,7 +58,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     public async Task A_full_single_node_rejects_a_flood_of_puts_and_recovers()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "", "env", $"DOTNET_GCHeapHardLimit={384 << 20:x}");
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         const int KeyLength = 1000, KeysPerBatch = 128;
         int batches = 0;
         await Assert.ThrowsAsync<StorageFullException>(async () =>
@@ -159,7 +159,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nstate_machine = '{store}'");
         int keys = Flood.IsFullSize ? 1024 : 16;
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         for (int key = 0; key < keys; key++) await client.PutAsync($"k{key:0000}", new string('\0', MiB));
         long before = cluster[1].ResetPeakMemory();
         int seen = 0;

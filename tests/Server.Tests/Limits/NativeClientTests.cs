@@ -85,7 +85,7 @@ public sealed class NativeClientTests
     }
 
     private static DEngineClientOptions Options(RealCluster cluster) =>
-        new() { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience, SilenceTimeout = RealCluster.Patience };
+        new() { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit, SilenceTimeout = RealCluster.WaitLimit };
 
     private static Task UntilAsync(RealCluster cluster, string number, Func<long, bool> isSo) => RealCluster.UntilAsync(
         async () => isSo(JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement.GetProperty(number).GetInt64()));

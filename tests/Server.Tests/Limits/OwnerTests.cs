@@ -46,7 +46,7 @@ public sealed class OwnerTests : IDisposable
     public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(Face face) => RunAsync(FewConnections, async cluster =>
     {
         // A native client that has lost its connection must give up before the idle connection of app ends and frees a slot.
-        IKeyValueClient holder = cluster.Connect(face, user: "noisy", timeout: RealCluster.Patience / 3);
+        IKeyValueClient holder = cluster.Connect(face, user: "noisy", timeout: RealCluster.WaitLimit / 3);
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
         List<Watching> leaked = [];
@@ -340,7 +340,7 @@ public sealed class OwnerTests : IDisposable
     private HttpClient Http(FaceCluster cluster, string? token, string from = "127.0.0.1")
     {
         HttpClient http = Held(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
-        (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.Patience);
+        (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.WaitLimit);
         if (token is not null) http.DefaultRequestHeaders.Add("token", token);
         return http;
 

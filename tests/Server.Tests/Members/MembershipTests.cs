@@ -135,7 +135,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     private static DEngineClient Connect(IReadOnlyList<string> endpoints) =>
-        new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = RealCluster.Patience });
+        new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = RealCluster.WaitLimit });
 
     private static string Voters(params int[] nodes) => string.Join(", ", nodes.Select(node => $"{node} active"));
 
@@ -149,7 +149,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>Retries an admin request while its outcome is unknown, because a busy machine may take longer than a node waits.</summary>
     private static async Task RunAdminCommandAsync(RealCluster cluster, params string[] arguments)
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         Session response;
         do response = await cluster.Run(arguments);
         while (response.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);

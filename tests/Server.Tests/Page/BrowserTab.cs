@@ -22,7 +22,7 @@ internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage pag
         });
         IPage page = await browser.NewPageAsync(new() { IgnoreHTTPSErrors = true });
         BrowserTab tab = new(driver, browser, page);
-        page.SetDefaultTimeout((float)RealCluster.Patience.TotalMilliseconds);
+        page.SetDefaultTimeout((float)RealCluster.WaitLimit.TotalMilliseconds);
         page.PageError += (_, error) => tab._faults.Enqueue(error);
         page.Console += (_, line) =>
         {
@@ -38,7 +38,7 @@ internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage pag
     }
 
     public Task ShowsAsync(string selector, string text) => Assertions.Expect(page.Locator($"{selector}:visible"))
-        .ToContainTextAsync(text, new() { Timeout = (float)RealCluster.Patience.TotalMilliseconds });
+        .ToContainTextAsync(text, new() { Timeout = (float)RealCluster.WaitLimit.TotalMilliseconds });
 
     /// <summary>Follows a link with the keyboard.</summary>
     public Task FollowAsync(string link) => page.GetByRole(AriaRole.Link, new() { Name = link }).First.PressAsync("Enter");

@@ -71,7 +71,7 @@ public sealed class AcknowledgementTests
             await PutAsync(port);
             string child = await File.ReadAllTextAsync($"/proc/{node.Id}/task/{node.Id}/children");
             using (Process kill = Process.Start("kill", ["-TERM", child.Trim()])) await kill.WaitForExitAsync();
-            await node.WaitForExitAsync().WaitAsync(RealCluster.Patience);
+            await node.WaitForExitAsync().WaitAsync(RealCluster.WaitLimit);
             Assert.True(node.ExitCode == 0, await said + await saidWrong);
             return Strace.Read(output);
         }
@@ -83,8 +83,8 @@ public sealed class AcknowledgementTests
 
     private static async Task PutAsync(int port)
     {
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.WaitLimit };
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         while (true)
         {
             try

@@ -14,7 +14,7 @@ public sealed class FailedSyncTests
 
         using RealNode save = RealNode.Run(
             "strace", "-f", "--seccomp-bpf", "-o", "/dev/null", "-P", backup + ".partial", "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO",
-            RealNode.Executable, "snapshot", "save", backup, "--force", "--endpoints", cluster.Endpoints, "--timeout", $"{RealCluster.Patience.TotalSeconds}");
+            RealNode.Executable, "snapshot", "save", backup, "--force", "--endpoints", cluster.Endpoints, "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
 
         Assert.NotEqual(ExitCode.Done, await save.WaitForExitAsync());
         await save.UntilSaidAsync("b.snap.partial failed: Input/output error");

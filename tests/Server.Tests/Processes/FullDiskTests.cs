@@ -19,7 +19,7 @@ public sealed class FullDiskTests : IDisposable
         retained_log_entries = 10
         """;
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.WaitLimit };
 
     public void Dispose() => _http.Dispose();
 
@@ -95,7 +95,7 @@ public sealed class FullDiskTests : IDisposable
 
         // Writes twice as much as the disk holds, over a state of a few megabytes. Any rejection is immediate, and the node frees space by itself.
         using StringContent body = new($$"""{"key":"k","value":"{{new string('v', 900_000)}}"}""", Encoding.UTF8);
-        DateTime deadline = DateTime.UtcNow + (2 * RealCluster.Patience);
+        DateTime deadline = DateTime.UtcNow + (2 * RealCluster.WaitLimit);
         for (int written = 0; written < 220;)
         {
             Assert.True(DateTime.UtcNow < deadline, $"{written} writes, and then the disk stays full: {cluster.LogOf(1)}");
@@ -166,7 +166,7 @@ public sealed class FullDiskTests : IDisposable
     /// <summary>Writes until a put gets the wanted status. Only 507 and, for the write that fills the disk, 504 are allowed as errors.</summary>
     private async Task<(HttpStatusCode Status, string Body)> PutUntilAsync(RealCluster cluster, List<int> acknowledged, HttpStatusCode wanted)
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         for (int key = 1000; DateTime.UtcNow < deadline; key++)
         {
             (HttpStatusCode Status, string Body) response = await PutAsync(cluster, key, acknowledged);

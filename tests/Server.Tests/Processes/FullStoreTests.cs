@@ -10,7 +10,7 @@ public sealed class FullStoreTests : IDisposable
 {
     private static readonly string Value = new('v', 100_000);
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.WaitLimit };
 
     public void Dispose() => _http.Dispose();
 

@@ -41,7 +41,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
 
         // Writes are acknowledged while the garbage is being sent.
         for (int i = 0; i < 20; i++) Assert.Equal(0, (await cluster.Run("put", $"k{i}", "v")).ExitCode);
-        await Task.WhenAll(attacks).WaitAsync(RealCluster.Patience);
+        await Task.WhenAll(attacks).WaitAsync(RealCluster.WaitLimit);
         for (int node = 1; node <= 3; node++)
         {
             await cluster[node].UntilSaidAsync("Closed a connection from 127.0.0.1");
@@ -196,7 +196,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             for (int sent = 0; sent < bodyBytes; sent += ChunkBytes) await socket.SendAsync(piece);
         });
         byte[] response = new byte[4096];
-        int count = await socket.ReceiveAsync(response).WaitAsync(RealCluster.Patience);
+        int count = await socket.ReceiveAsync(response).WaitAsync(RealCluster.WaitLimit);
         socket.Dispose();
         await Record.ExceptionAsync(() => sending);
         return Encoding.UTF8.GetString(response, 0, count);

@@ -15,7 +15,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         using RealCluster cluster = new("[raft.snapshot]\nmax_log_entries_before_snapshot = 100\nretained_log_entries = 10", nodes: 5) { Founder = 1 };
         cluster.Start(1);
         await cluster.PutAsync("first", "1");
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [cluster.Addresses[0]], RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [cluster.Addresses[0]], RequestTimeout = RealCluster.WaitLimit });
         using CancellationTokenSource enough = new();
         Task<int> writing = WriteAsync(client, enough.Token);
 

@@ -12,7 +12,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
     /// <summary>Completes when a node serves.</summary>
     public async Task ReadyAsync(int node)
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         string last = "nothing";
         while (DateTime.UtcNow < deadline)
         {
@@ -32,7 +32,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
             await Task.Delay(20);
         }
 
-        throw new FindingException($"node {node} is not ready after {RealCluster.Patience.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Said}");
+        throw new FindingException($"node {node} is not ready after {RealCluster.WaitLimit.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Said}");
     }
 
     /// <summary>Returns every key with the prefix, as read through one node.</summary>
@@ -56,7 +56,7 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
     /// <summary>Waits until all nodes have the same applied index, and compares their digests. Returns null if they are equal.</summary>
     public async Task<string?> FindDifferenceAsync()
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         while (true)
         {
             List<(long Applied, string? Digest)> states = [];

@@ -11,7 +11,7 @@ namespace DEngine.Server.Tests.Processes;
 /// <param name="nodes">The number of nodes.</param>
 internal sealed class RealCluster(string settings = "", int nodes = 3) : IDisposable
 {
-    public static readonly TimeSpan Patience = Waiting.Limit;
+    public static readonly TimeSpan WaitLimit = Waiting.Limit;
 
     /// <summary>For tests that wait for election timeouts. Such a test must also pass if the leader changes at any other moment.</summary>
     public const string Quick = """
@@ -126,12 +126,12 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public Task<Session> Run(params string[] arguments) => RunWith(input: null, arguments);
 
     public Task<Session> RunWith(byte[]? input, params string[] arguments) =>
-        Session.RunWith([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{Patience.TotalSeconds}"], endpoints: null, input: input);
+        Session.RunWith([.. arguments, "--endpoints", Endpoints, "--wait", "--timeout", $"{WaitLimit.TotalSeconds}"], endpoints: null, input: input);
 
     /// <summary>Writes a key, and retries while the outcome is unknown, because a busy machine may take longer than a node waits.</summary>
     public async Task PutAsync(string key, string value)
     {
-        DateTime deadline = DateTime.UtcNow + Patience;
+        DateTime deadline = DateTime.UtcNow + WaitLimit;
         Session put;
         do put = await RunWith(Encoding.UTF8.GetBytes(value), "put", key, "-");
         while (put.ExitCode == ExitCode.Unreachable && DateTime.UtcNow < deadline);

@@ -71,7 +71,7 @@ public sealed class RollingRestartTests
         {
             await cluster[1].KillAsync();
             cluster.Start(1);
-            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(PutAsync))).WaitAsync(RealCluster.Patience);
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(PutAsync))).WaitAsync(RealCluster.WaitLimit);
         }
 
         async Task PutAsync()

@@ -13,7 +13,7 @@ public sealed class StoppedFollowerTests
         using RealCluster cluster = await RealCluster.StartSteadyAsync(nodes: 3, leader);
         int stopped = cluster.Impatient!.Value;
         long term = await cluster.TermOfAsync(leader);
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.WaitLimit };
 
         await cluster[stopped].SignalAsync("STOP");
         for (int i = 0; i < Writes; i++)
@@ -40,7 +40,7 @@ public sealed class StoppedFollowerTests
     /// <summary>Polls until the key has a value, and returns it, or null after the timeout.</summary>
     private static async Task<string?> ValueAsync(HttpClient http, Uri get)
     {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
+        DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit;
         while (true)
         {
             Http.CallResponse reply;

@@ -78,7 +78,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     {
         Endpoints = node is { } only ? [Nodes.Addresses[only - 1]] : Nodes.Addresses,
         DiscoversMembers = false,
-        RequestTimeout = RealCluster.Patience,
+        RequestTimeout = RealCluster.WaitLimit,
         User = user,
         Password = password,
     });

@@ -188,7 +188,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         output.WriteLine($"{string.Join(' ', option)}: {restore.Out}");
         cluster.Start(1);
         _ = await cluster.LeaderAsync();
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         return string.Join('\n', await client.ScanAllAsync(KeyRange.Prefix("k")).Select(static entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
     }
 
@@ -208,7 +208,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
         public Writer(IReadOnlyList<string> addresses)
         {
-            _client = new DEngineClient(new DEngineClientOptions { Endpoints = addresses, RequestTimeout = RealCluster.Patience });
+            _client = new DEngineClient(new DEngineClientOptions { Endpoints = addresses, RequestTimeout = RealCluster.WaitLimit });
             _writing = Task.Run(WriteAsync);
         }
 

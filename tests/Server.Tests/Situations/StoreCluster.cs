@@ -13,7 +13,7 @@ internal static class StoreCluster
     public static DEngineClient ClientOf(this RealCluster cluster, params int[] nodes) => new(cluster.OptionsOf(nodes));
 
     public static DEngineClientOptions OptionsOf(this RealCluster cluster, params int[] nodes) =>
-        new() { Endpoints = [.. nodes.Select(node => cluster.Addresses[node - 1])], DiscoversMembers = false, RequestTimeout = RealCluster.Patience };
+        new() { Endpoints = [.. nodes.Select(node => cluster.Addresses[node - 1])], DiscoversMembers = false, RequestTimeout = RealCluster.WaitLimit };
 
     /// <summary>Returns the other two nodes.</summary>
     public static int[] OthersThan(int node) => [.. Enumerable.Range(1, 3).Where(other => other != node)];

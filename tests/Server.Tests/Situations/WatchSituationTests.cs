@@ -18,7 +18,7 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         await using DEngineClient writer = cluster.ClientOf(leader);
 
         // The client keeps its connection while the follower is frozen, so the watches stay open in the node while it installs the snapshot.
-        await using DEngineClient client = new(cluster.OptionsOf(follower) with { SilenceTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(cluster.OptionsOf(follower) with { SilenceTimeout = RealCluster.WaitLimit });
         long start = await writer.PutAsync("watched/old", "value"), inside = start + (Missed / 3), beyond = start + Missed + 500;
         await using RunningWatch fromInside = new(client, "watched/", new() { FromRevision = inside, WithProgress = true });
         await using RunningWatch fromBeyond = new(client, "watched/", new() { FromRevision = beyond, WithProgress = true });

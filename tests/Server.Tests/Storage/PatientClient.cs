@@ -8,6 +8,6 @@ internal static class PatientClient
     public static async Task<DEngineClient> ConnectAsync(this RealCluster cluster)
     {
         await cluster.LeaderAsync();
-        return new DEngineClient(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        return new DEngineClient(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
     }
 }

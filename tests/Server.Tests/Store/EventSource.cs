@@ -21,7 +21,7 @@ internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator
 
     public async Task<SseItem<string>> NextAsync()
     {
-        Assert.True(await items.MoveNextAsync().AsTask().WaitAsync(RealCluster.Patience), "the stream has ended");
+        Assert.True(await items.MoveNextAsync().AsTask().WaitAsync(RealCluster.WaitLimit), "the stream has ended");
         return items.Current;
     }
 

@@ -86,7 +86,7 @@ public sealed class TimeCommandTests(ServedNode node)
     private async Task<string> FirstLineAsync(params string[] arguments)
     {
         using OneLineWriter output = new();
-        await DEngineCommandLine.RunAsync([.. arguments, "--endpoints", $"127.0.0.1:{node.Port}"], new Terminal(output, TextWriter.Null)).WaitAsync(RealCluster.Patience);
+        await DEngineCommandLine.RunAsync([.. arguments, "--endpoints", $"127.0.0.1:{node.Port}"], new Terminal(output, TextWriter.Null)).WaitAsync(RealCluster.WaitLimit);
         return output.ToString();
     }
 

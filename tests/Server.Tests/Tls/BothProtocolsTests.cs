@@ -137,7 +137,7 @@ public sealed class BothProtocolsTests
             BaseAddress = new Uri($"https://{cluster.Nodes.Endpoints[0]}"),
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
-            Timeout = RealCluster.Patience,
+            Timeout = RealCluster.WaitLimit,
         };
     }
 

@@ -106,7 +106,7 @@ public sealed class RenewalTests
         {
             Endpoints = cluster.Nodes.Endpoints,
             Certificates = certificates,
-            RequestTimeout = Processes.RealCluster.Patience,
+            RequestTimeout = Processes.RealCluster.WaitLimit,
         });
         Assert.Null(await client.GetAsync("k"));
     }

@@ -72,7 +72,7 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>Starts with the files that the test has written: ca.pem, and n1.pem with n1-key.pem for node 1.</summary>
     public async Task StartOnFilesAsync(int nodes, bool lastIsWitness = false)
     {
-        EngineServices services = Application with { LoggerFactory = _loggers, RequestTimeout = RealCluster.Patience };
+        EngineServices services = Application with { LoggerFactory = _loggers, RequestTimeout = RealCluster.WaitLimit };
         _nodes = await SteadyCluster.StartAsync(nodes, ServesEtcdApi ? services.WithEtcdApi() : services.WithHttpApi(), options =>
         {
             uint node = options.Cluster.NodeId;

@@ -64,7 +64,7 @@ public sealed class TlsPortTests
         await using DEngineClient client = cluster.Connect();
         foreach (Task request in new Task[] { client.PutAsync("k", "v").AsTask(), client.GetAsync("k").AsTask(), client.WatchAsync("k").FirstAsync().AsTask() })
         {
-            UnauthenticatedException rejection = await Assert.ThrowsAsync<UnauthenticatedException>(() => request.WaitAsync(RealCluster.Patience / 2));
+            UnauthenticatedException rejection = await Assert.ThrowsAsync<UnauthenticatedException>(() => request.WaitAsync(RealCluster.WaitLimit / 2));
             Assert.Contains("expired on", rejection.Message, StringComparison.Ordinal);
         }
 
@@ -105,7 +105,7 @@ public sealed class TlsPortTests
         cluster.Write("client", Issue(cluster.Authority, "ada"));
 
         await node.Client.PutAsync("k", "v");
-        Assert.Equal("v", Assert.Single((await next.WaitAsync(RealCluster.Patience)).Events).Entry.ValueText);
+        Assert.Equal("v", Assert.Single((await next.WaitAsync(RealCluster.WaitLimit)).Events).Entry.ValueText);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class TlsPortTests
         cluster.Configure = (_, tls) => (tls.EnableMtls, tls.Certificates) = (false, InCode(Issue(cluster.Authority, "in code", Loopback), cluster.Authority));
         await cluster.StartAsync(1);
         TlsCertificates none = InCode(null, cluster.Authority);
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Nodes.Endpoints, Certificates = none, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Nodes.Endpoints, Certificates = none, RequestTimeout = RealCluster.WaitLimit });
         string large = new('x', 900_000);
         await client.PutAsync("large", large);
         Assert.Equal(large, (await client.GetAsync("large"))?.ValueText);
@@ -188,12 +188,12 @@ public sealed class TlsPortTests
     private static async Task UntilClosedAsync(TlsCluster cluster, byte[] bytes)
     {
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
-        using CancellationTokenSource patience = new(RealCluster.Patience);
+        using CancellationTokenSource timeout = new(RealCluster.WaitLimit);
         await socket.ConnectAsync(IPEndPoint.Parse(cluster.Nodes.Endpoints[0]));
         try
         {
-            await socket.SendAsync(bytes, patience.Token);
-            while (await socket.ReceiveAsync(new byte[256], patience.Token) > 0) await Task.Yield();
+            await socket.SendAsync(bytes, timeout.Token);
+            while (await socket.ReceiveAsync(new byte[256], timeout.Token) > 0) await Task.Yield();
         }
         catch (SocketException)
         {
@@ -214,7 +214,7 @@ public sealed class TlsPortTests
             Target = isClient ? default : new NodeId(1),
             FrameBytesMax = FrameFormat.ClientFrameBytesMax,
         };
-        ConnectionOptions options = new() { ConnectTimeout = RealCluster.Patience, Tls = certificates is null ? null : new TlsDialing(certificates) };
+        ConnectionOptions options = new() { ConnectTimeout = RealCluster.WaitLimit, Tls = certificates is null ? null : new TlsDialing(certificates) };
         int port = IPEndPoint.Parse(cluster.Nodes.Endpoints[0]).Port;
         return (await Assert.ThrowsAsync<TlsException>(() => TcpSockets.ConnectAsync("127.0.0.1", port, hello, options, CancellationToken.None))).Message;
     }

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Torture;
 internal sealed record TorturePlan(TimeSpan Duration, int Seed)
 {
     /// <summary>The timeout for everything that must end. It is far longer than needed, so that no result depends on the machine's speed.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(5);
 
     /// <summary>The most calls a second, of all callers together.</summary>
     public int Rate { get; init; } = 300;

@@ -29,10 +29,10 @@ public sealed class TraceTests : IDisposable
     [Fact]
     public async Task A_write_at_a_follower_is_one_trace_up_to_its_commit_through_every_API()
     {
-        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.Patience }.WithEtcdApi());
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.WaitLimit }.WithEtcdApi());
         EmbeddedEngine follower = cluster.Running.First(node => node.Leader?.NodeId != node.NodeId);
         string address = cluster.Endpoints[(int)follower.NodeId - 1];
-        await using DEngineClient native = new(new DEngineClientOptions { Endpoints = [address], DiscoversMembers = false, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient native = new(new DEngineClientOptions { Endpoints = [address], DiscoversMembers = false, RequestTimeout = RealCluster.WaitLimit });
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, ActivityHeadersPropagator = null }) { BaseAddress = new Uri($"http://{address}") };
         using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress, new GrpcChannelOptions { HttpClient = http });
 
@@ -80,7 +80,7 @@ public sealed class TraceTests : IDisposable
         _listener.ActivityStopped = span =>
         {
             if (span.TraceId != _trace) return;
-            responded.Task.Wait(RealCluster.Patience);
+            responded.Task.Wait(RealCluster.WaitLimit);
             _spans.Enqueue(span);
             throw new InvalidOperationException("the collector is down");
         };

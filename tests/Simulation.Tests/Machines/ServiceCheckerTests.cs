@@ -94,9 +94,9 @@ public sealed class ServiceCheckerTests
 
         var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
         Red("the call c", "did not return for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
-        Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), Context.Term, unknown, question, outside));
+        Red("the call c", "given up early", () => Asked().OnResult(CallTimeout - Ms(1), Context.Term, unknown, question, outside));
         Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
-        Asked().OnResult(Patience, Context.Term, unknown, question, outside);
+        Asked().OnResult(CallTimeout, Context.Term, unknown, question, outside);
         CallChecker responded = Asked();
         responded.OnResult(Ms(1), Context.Term, ResultFor(id), question, outside);
         Red("the call c", "has had one", () => responded.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));

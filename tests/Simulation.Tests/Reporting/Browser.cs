@@ -13,7 +13,7 @@ internal static class Browser
         "--disable-component-update", "--disable-sync", "--disable-quic", "--disable-dev-shm-usage", "--window-size=1500,900", "--virtual-time-budget=60000",
     ];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(4);
 
     public static string? Path { get; } = Find();
 
@@ -30,10 +30,10 @@ internal static class Browser
             using Process browser = Process.Start(start)!;
             Task<string> output = browser.StandardOutput.ReadToEndAsync();
             Task<string> errors = browser.StandardError.ReadToEndAsync();
-            if (!browser.WaitForExit(Patience))
+            if (!browser.WaitForExit(WaitLimit))
             {
                 browser.Kill(entireProcessTree: true);
-                Assert.Fail($"the browser has not ended within {Patience}");
+                Assert.Fail($"the browser has not ended within {WaitLimit}");
             }
 
             Assert.True(browser.ExitCode == 0, $"the browser ended with code {browser.ExitCode}: {errors.Result}");

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Tests.Runs;
 /// <summary>Each checker runs on a healthy cluster, and on one that has a hidden fault or is checked against options that it does not use.</summary>
 public sealed class CheckerTests
 {
-    private static readonly TimeSpan Patience = Ms(3000);
+    private static readonly TimeSpan WaitLimit = Ms(3000);
 
     [Theory]
     [InlineData("", null)]
@@ -21,7 +21,7 @@ public sealed class CheckerTests
     public void A_request_or_a_fault_that_costs_too_much_is_detected(string hindrance, string? excess)
     {
         var stage = new Stage(hindrance);
-        string? found = new CostBoundChecker(stage.World, stage.Plan, Patience).FindExcess();
+        string? found = new CostBoundChecker(stage.World, stage.Plan, WaitLimit).FindExcess();
         if (excess is null) Assert.Null(found);
         else Assert.Contains(excess, found, StringComparison.Ordinal);
     }
@@ -45,8 +45,8 @@ public sealed class CheckerTests
     [Fact]
     public void A_state_that_is_not_compared_is_detected()
     {
-        Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, Patience));
-        Red("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, Patience));
+        Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, WaitLimit));
+        Red("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
     }
 
     [Fact]
@@ -68,11 +68,11 @@ public sealed class CheckerTests
         // Each save writes one small page. The last one merges them all, including its own, which no checkpoint ever names.
         IEnumerable<string> saves = Enumerable.Range(1, 18).Select(key => $"wait 100ms; c0 put k{key} {key} length 100; until c0 ok; snapshot n1");
         var stage = new Stage($"wait 50ms; upgrade n1; {string.Join("; ", saves)}", "pages 4096");
-        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + Patience, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
+        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + WaitLimit, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
         Red("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
         if (hasStrayPage) stage[1].Disk.Create(PageName.Of(99)).Dispose();
 
-        string found = LeftoverChecker.FindLeftoversAfterSaves(stage.World, stage.Plan, Patience);
+        string found = LeftoverChecker.FindLeftoversAfterSaves(stage.World, stage.Plan, WaitLimit);
 
         if (hasStrayPage) Red("LEFT", "n1 keeps page 99", found);
         else Assert.Empty(found);
@@ -90,26 +90,26 @@ public sealed class CheckerTests
     public void A_node_that_cannot_be_replaced_is_detected()
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
-        Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, Patience));
-        Red("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, Patience));
+        Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, WaitLimit));
+        Red("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
     }
 
     [Fact]
     public void An_admin_request_that_does_not_end_or_does_not_take_effect_is_detected()
     {
         var sound = new Stage("order n2 transfer to n1", "addresses yes");
-        Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, Patience));
-        Assert.Empty(AdminRequestOutcomeChecker.FindUndone(sound.World, sound.Plan, Patience));
+        Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, WaitLimit));
+        Assert.Empty(AdminRequestOutcomeChecker.FindUndone(sound.World, sound.Plan, WaitLimit));
         var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1", "addresses yes");
-        Red("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, Patience));
+        Red("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, WaitLimit));
         var stuck = new Stage("drop n1>n2 n1>n3 AppendRequest", "addresses yes");
-        Red("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, Patience));
+        Red("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, WaitLimit));
     }
 
     [Fact]
     public void An_admin_request_with_an_unexpected_response_is_detected()
     {
-        static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], Patience);
+        static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], WaitLimit);
         Assert.Null(Find(new Stage(settings: "addresses yes")));
         Assert.Contains("gets the response Busy instead of Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
     }

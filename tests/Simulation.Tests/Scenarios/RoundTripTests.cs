@@ -126,7 +126,7 @@ public sealed class RoundTripTests
         new(1, 8, ClientFunction.Write, "x") { Value = "a.......", Via = 0 },
         new(1, 9, ClientFunction.Cas, "x") { Value = "b" },
         new(1, 10, ClientFunction.Cas, "x") { Value = "b", Expected = "a" },
-        new(1, 11, ClientFunction.Delete, "x") { Patience = Time },
+        new(1, 11, ClientFunction.Delete, "x") { Timeout = Time },
         new(1, 12, ClientFunction.Append, "x") { Value = "1-12;" },
         new(1, 13, ClientFunction.Add, "count0") { ThroughNode = true },
         OperationStep.OfStore(1, 17, StoreAction.Txn) with { ThroughNode = true },

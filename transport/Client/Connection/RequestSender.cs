@@ -18,7 +18,7 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
 {
     private const int PieceBytes = 256 << 10;
 
-    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PoolStallThreshold = TimeSpan.FromMilliseconds(5);
 
     private readonly SemaphoreSlim _threadWork = new(0);
     private FrameBuffer _sending = new(frameBytesMax);
@@ -102,7 +102,7 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
     {
         (_isChecking, _poolTurnsChecked) = (true, _poolTurns);
         _poolCheck ??= TimerThread.Shared.CreateTimer(_ => CheckPool(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _poolCheck.Change(PoolPatience, Timeout.InfiniteTimeSpan);
+        _poolCheck.Change(PoolStallThreshold, Timeout.InfiniteTimeSpan);
     }
 
     private void CheckPool()

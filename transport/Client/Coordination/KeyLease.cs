@@ -209,8 +209,8 @@ public sealed class KeyLease : IAsyncDisposable
     {
         try
         {
-            using var patience = new CancellationTokenSource(DisposalTimeMax, Time);
-            await _store.CallAsync((calls, token) => calls.RevokeLeaseAsync(Id, token), patience.Token);
+            using var timeoutSource = new CancellationTokenSource(DisposalTimeMax, Time);
+            await _store.CallAsync((calls, token) => calls.RevokeLeaseAsync(Id, token), timeoutSource.Token);
         }
         catch (Exception error)
         {

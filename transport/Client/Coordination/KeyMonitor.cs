@@ -185,9 +185,9 @@ internal sealed class KeyMonitor
         TxnResult seen;
         try
         {
-            using var patience = new CancellationTokenSource(ReadTimeMax, TimerThread.Shared);
+            using var timeoutSource = new CancellationTokenSource(ReadTimeMax, TimerThread.Shared);
             Txn read = Txn.Do(keys.Select(static callers => Txn.Get(callers[0].Key, WithoutValue)));
-            seen = await _store.CommitAsync(read, ReadConsistency.Linearizable, patience.Token);
+            seen = await _store.CommitAsync(read, ReadConsistency.Linearizable, timeoutSource.Token);
         }
         catch (PermissionDeniedException) when (keys.Length > 1)
         {

@@ -47,7 +47,7 @@ internal sealed class LockContender : IAsyncDisposable
 
     /// <returns>The contender, which is now the owner, or null if another contender is still the owner when the caller's timeout expires.</returns>
     public static async Call<LockContender?> AcquireAsync(
-        IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, TimeSpan patience, CancellationToken cancellationToken)
+        IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, TimeSpan waitTimeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
@@ -63,7 +63,7 @@ internal sealed class LockContender : IAsyncDisposable
         bool isOwner = false;
         try
         {
-            isOwner = await contender.ContendAsync(own, patience, cancellationToken);
+            isOwner = await contender.ContendAsync(own, waitTimeout, cancellationToken);
             return isOwner ? contender : null;
         }
         catch (Exception error) when (error is OperationCanceledException or LeaseNotFoundException)
@@ -103,11 +103,11 @@ internal sealed class LockContender : IAsyncDisposable
 
     private bool IsWorthRepeating(DEngineException error) => TransientErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
 
-    private async Call<bool> ContendAsync(byte[] value, TimeSpan patience, CancellationToken cancellationToken)
+    private async Call<bool> ContendAsync(byte[] value, TimeSpan waitTimeout, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Loss.Ending);
         Loss.Ending.ThrowIfCancellationRequested();
-        using var timeout = new CancellationTokenSource(patience.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : patience, _lease.Time);
+        using var timeout = new CancellationTokenSource(waitTimeout.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : waitTimeout, _lease.Time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(either.Token, timeout.Token);
         if (!_turn.IsCompleted && !await WaitAsync(token => Call.WaitAsync(_turn, token))) return false;
         _put = PutAsync(value).AsTask();

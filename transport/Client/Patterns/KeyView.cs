@@ -57,10 +57,10 @@ public static class KeyViewExtensions
 public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 {
     /// <summary>How long to wait before requesting a progress notification. The event for a write under the prefix has usually arrived by then.</summary>
-    private static readonly TimeSpan EventPatience = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ProgressRequestDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The time after which a progress request is retried, because it may have been lost with its connection.</summary>
-    private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressRetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly IKeyValueClient _client;
@@ -130,7 +130,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
         WatchHandle? watchAtCall = _published?.Watch is { IsInCurrentLineage: true } present ? present : null;
-        (Task? patience, Task<Published?>? asking) = (null, null);
+        (Task? delay, Task<Published?>? asking) = (null, null);
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
@@ -138,7 +138,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
             if (asking is { IsCompleted: true })
             {
                 if (await asking.ConfigureAwait(false) is { } confirmed && confirmed.State.Revision >= revision) newest = confirmed;
-                (patience, asking) = (null, null);
+                (delay, asking) = (null, null);
             }
 
             bool isReached = newest?.State.Revision >= revision && newest.Watch.IsInCurrentLineage;
@@ -146,9 +146,9 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
             if (isReached) return newest!.State;
 
             // A write that changed none of the view's keys has no event, and unrequested progress notifications are infrequent.
-            patience ??= Task.Delay(EventPatience, CancellationToken.None);
-            if (patience.IsCompleted) asking ??= JoinAsking();
-            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, asking ?? patience), cancellationToken).ConfigureAwait(false), this);
+            delay ??= Task.Delay(ProgressRequestDelay, CancellationToken.None);
+            if (delay.IsCompleted) asking ??= JoinAsking();
+            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, asking ?? delay), cancellationToken).ConfigureAwait(false), this);
         }
     }
 
@@ -196,7 +196,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         Published? last = _published;
         if (last?.Watch.RequestProgress?.Invoke() != true && _error is null && last is { Watch.IsInCurrentLineage: true })
             return await ConfirmByScanAsync(last).ConfigureAwait(false);
-        await changed.WaitAsync(ProgressPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await changed.WaitAsync(ProgressRetryInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;
     }
 

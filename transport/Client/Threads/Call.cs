@@ -83,9 +83,9 @@ internal static class Call
     }
 
     /// <summary>Completes when the task has finished, whatever its outcome, or when the timeout has expired.</summary>
-    public static async Call<bool> After(Task task, TimeSpan patience, TimeProvider time)
+    public static async Call<bool> After(Task task, TimeSpan delay, TimeProvider time)
     {
-        using var timeout = new CancellationTokenSource(patience, time);
+        using var timeout = new CancellationTokenSource(delay, time);
         return await After(WaitAsync(After(task).AsTask(), timeout.Token).AsTask());
     }
 

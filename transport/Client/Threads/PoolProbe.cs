@@ -13,20 +13,20 @@ internal sealed class PoolProbe : IDisposable
     private static Task _item = Task.CompletedTask;
     private static TimeSpan _waited, _lookedAt, _interval = TimeSpan.MaxValue;
 
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _threshold;
     private readonly bool _repeats;
     private readonly Action<TimeSpan>? _onLate;
 
     /// <summary>The last work item that waited longer than this probe's threshold.</summary>
     private volatile Task? _lateItem;
 
-    private PoolProbe(TimeSpan patience, bool repeats, Action<TimeSpan>? onLate)
+    private PoolProbe(TimeSpan threshold, bool repeats, Action<TimeSpan>? onLate)
     {
-        (_patience, _repeats, _onLate) = (patience, repeats, onLate);
+        (_threshold, _repeats, _onLate) = (threshold, repeats, onLate);
         lock (Probes)
         {
             Probes.Add(this);
-            LookWithin(patience);
+            LookWithin(threshold);
         }
     }
 
@@ -37,16 +37,16 @@ internal sealed class PoolProbe : IDisposable
     public static PoolProbe WhileBlocked(Action onBlocked) => new(IntervalMin, repeats: true, _ => onBlocked());
 
     /// <summary>Creates a probe for a caller that reports stalls. The callback runs once for each stall, with the time that work has waited.</summary>
-    public static PoolProbe ForStalls(TimeSpan patience, Action<TimeSpan>? onStall = null) => new(patience, repeats: false, onStall);
+    public static PoolProbe ForStalls(TimeSpan threshold, Action<TimeSpan>? onStall = null) => new(threshold, repeats: false, onStall);
 
     public void Dispose()
     {
         lock (Probes) Probes.Remove(this);
     }
 
-    private static void LookWithin(TimeSpan patience)
+    private static void LookWithin(TimeSpan threshold)
     {
-        TimeSpan interval = AtMostOneInterval(patience);
+        TimeSpan interval = AtMostOneInterval(threshold);
         if (interval < _interval) Timer.Change(_interval = interval, Timeout.InfiniteTimeSpan);
     }
 
@@ -64,8 +64,8 @@ internal sealed class PoolProbe : IDisposable
             TimeSpan now = Clock.Now;
             (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _lookedAt));
             _lookedAt = now;
-            told = [.. Probes.Where(static probe => _waited >= probe._patience && (probe._repeats || probe._lateItem != _item))];
-            LookWithin(Probes.Min(static probe => probe._patience));
+            told = [.. Probes.Where(static probe => _waited >= probe._threshold && (probe._repeats || probe._lateItem != _item))];
+            LookWithin(Probes.Min(static probe => probe._threshold));
         }
 
         foreach (PoolProbe probe in told)

@@ -25,7 +25,7 @@ namespace DEngine;
 /// </example>
 public sealed class EmbeddedTestCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-test-");
@@ -95,7 +95,7 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
             if (running.Count == 0) throw new InvalidOperationException("No node is running. Call StartNodeAsync first.");
             Readiness[] states = await Task.WhenAll(running.Select(engine => engine.Parts.Readiness.GetStoreReadinessAsync(cancellationToken))).ConfigureAwait(false);
             if (running.FirstOrDefault(engine => engine.IsLeader) is { } leader && states.All(state => state.Leader?.NodeId == leader.NodeId)) return leader;
-            if (TimeProvider.System.GetElapsedTime(began) < Patience) continue;
+            if (TimeProvider.System.GetElapsedTime(began) < WaitTimeout) continue;
             throw new TimeoutException("The nodes have not agreed on a leader within a minute. "
                 + string.Join(' ', running.Zip(states, (engine, state) => $"Node {engine.NodeId}: {state.Reason ?? "ready."}")));
         }

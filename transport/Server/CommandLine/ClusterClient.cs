@@ -125,7 +125,7 @@ internal sealed partial class ClusterClient : IDisposable
         ClusterSurvey survey = Survey = BeginSurvey(tries.PatienceWith(TimeSpan.Zero), cancellationToken);
         while (true)
         {
-            TimeSpan patience = hint is null ? await PatienceAsync(survey, tries.Endpoint, path).ConfigureAwait(false) : _timeout;
+            TimeSpan timeout = hint is null ? await GetAttemptTimeoutAsync(survey, tries.Endpoint, path).ConfigureAwait(false) : _timeout;
             NodeAddress endpoint = hint ?? _endpoints[tries.Endpoint];
             bool isHinted = hint is not null;
             hint = null;
@@ -134,11 +134,11 @@ internal sealed partial class ClusterClient : IDisposable
                 throw await FailureAsync(survey,
                     $"the request timed out after {_timeout.TotalSeconds:0.###} s{(rejection.Length == 0 ? "" : $": {rejection}")}").ConfigureAwait(false);
 
-            (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
+            (ClusterReply? reply, string failure, TryEnd end) = timeout == TimeSpan.Zero
                 ? new Attempt(null, "", TryEnd.NotSent)
-                : await TryAsync(endpoint, method, path, json, Min(patience, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
+                : await TryAsync(endpoint, method, path, json, Min(timeout, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
             MayHaveChanged |= json is not null && path != LoginPath && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
-            if (end == TryEnd.Broken && patience == _timeout && rejection.Length == 0)
+            if (end == TryEnd.Broken && timeout == _timeout && rejection.Length == 0)
                 rejection = failure;
             if (isHinted && reply is null)
                 rejection = $"only the leader can handle this request, and the leader at {failure}. "
@@ -193,18 +193,18 @@ internal sealed partial class ClusterClient : IDisposable
     /// Starts a survey. With TLS it allows more time, because a process's first TLS handshake also loads the cryptography library, which takes longer than the
     /// round trips.
     /// </summary>
-    private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken)
+    private ClusterSurvey BeginSurvey(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (patience * 2 > _connectTime)
-            _connectTime = patience * 2;
-        return new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? patience : patience * 1.75, null, cancellationToken));
+        if (timeout * 2 > _connectTime)
+            _connectTime = timeout * 2;
+        return new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? timeout : timeout * 1.75, null, cancellationToken));
     }
 
     /// <summary>
     /// Returns how long an endpoint gets for the request. Zero means that the request is not sent there, so the outcome stays certain. Without a leader, a node
     /// can still report what it knows, accept a data loss, and serve eventual reads, which may be its configured default.
     /// </summary>
-    private async Task<TimeSpan> PatienceAsync(ClusterSurvey survey, int endpoint, string path)
+    private async Task<TimeSpan> GetAttemptTimeoutAsync(ClusterSurvey survey, int endpoint, string path)
     {
         if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
             return TimeSpan.Zero;

@@ -8,7 +8,7 @@ internal sealed class ReadyCommand(Terminal terminal)
 {
     private const int ResponseBytesMax = 64 << 10;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Argument<string> _address = new("HOST:PORT") { Description = "The node's metrics and health port, or its main port if TLS is disabled" };
 
@@ -29,7 +29,7 @@ internal sealed class ReadyCommand(Terminal terminal)
         if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? mistake)) return terminal.Fail(ExitCode.UsageError, mistake);
         if (addresses is not [var address] || text.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
             return terminal.Fail(ExitCode.UsageError, "`dengine ready` checks a single node and does not support TLS; to check a cluster, use `dengine cluster`");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Patience, MaxResponseContentBufferSize = ResponseBytesMax };
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = ResponseTimeout, MaxResponseContentBufferSize = ResponseBytesMax };
         try
         {
             using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{address}/readyz"), cancellationToken).ConfigureAwait(false);
@@ -41,7 +41,7 @@ internal sealed class ReadyCommand(Terminal terminal)
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or UriFormatException)
         {
             return terminal.Fail(ExitCode.Unreachable,
-                $"{address} did not respond{(error is OperationCanceledException ? $" within {Patience.TotalSeconds} s" : $": {error.Message}")}");
+                $"{address} did not respond{(error is OperationCanceledException ? $" within {ResponseTimeout.TotalSeconds} s" : $": {error.Message}")}");
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class LineQueue
     private const int WaitingCharactersMax = 2 << 20;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan WritePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastLinesWait = TimeSpan.FromSeconds(2);
     private readonly StringBuilder _waiting = new();
     private readonly string _name;
@@ -78,7 +78,7 @@ internal sealed class LineQueue
     {
         try
         {
-            using Timer watch = new(_ => WarnOfHang(), null, WritePatience, Timeout.InfiniteTimeSpan);
+            using Timer watch = new(_ => WarnOfHang(), null, WriteTimeout, Timeout.InfiniteTimeSpan);
             string? loss = lost == 0 ? null : Warning(
                 $"logging to {_name} has resumed; {lost} lines were lost: {_fault ?? "they arrived faster than they could be written"}");
             _write(loss is null ? lines : lines + loss + Environment.NewLine);
@@ -96,7 +96,7 @@ internal sealed class LineQueue
     }
 
     private void WarnOfHang() => _other?.Add(Warning(
-        $"writing to {_name} has been blocked for {WritePatience.TotalSeconds} s. It may be a pipe without a reader, or its disk may be hung. "
+        $"writing to {_name} has been blocked for {WriteTimeout.TotalSeconds} s. It may be a pipe without a reader, or its disk may be hung. "
         + $"Up to {WaitingCharactersMax >> 20} MiB of log lines are buffered, and further lines are lost"));
 
     private static string Warning(string text) => LogLine.Format(LogLevel.Warning, "DEngine.Log", text);

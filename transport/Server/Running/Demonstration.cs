@@ -10,7 +10,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
 {
     private const int Nodes = 3;
     private const int Writes = 100;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-demo-");
     private readonly SortedDictionary<uint, EmbeddedEngine> _running = [];
@@ -19,9 +19,9 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
     /// <summary>Runs the scenario. Returns false if an acknowledged write is missing or wrong at the end.</summary>
     public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
-        CancellationToken ct = patience.Token;
+        using CancellationTokenSource timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(WaitTimeout);
+        CancellationToken ct = timeoutSource.Token;
 
         LeaderInfo first = await StartAsync(ct).ConfigureAwait(false);
         await WriteAsync("before", "Each succeeds only after a majority of the nodes has it on disk", ct).ConfigureAwait(false);

@@ -20,10 +20,10 @@ internal sealed partial class ServiceNotifier(string address, ILogger log)
     /// <param name="ending">Completes when the node has to stop; nothing is reported then.</param>
     public async Task ReportStartAsync(EmbeddedEngine engine, Task ending)
     {
-        using CancellationTokenSource patience = new(engine.Parts.View.LeaderlessWatchTimeout);
-        Task waiting = engine.WaitReadyAsync(patience.Token);
+        using CancellationTokenSource timeoutSource = new(engine.Parts.View.LeaderlessWatchTimeout);
+        Task waiting = engine.WaitReadyAsync(timeoutSource.Token);
         _ = await Task.WhenAny(waiting, ending).ConfigureAwait(false);
-        await patience.CancelAsync().ConfigureAwait(false);
+        await timeoutSource.CancelAsync().ConfigureAwait(false);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!ending.IsCompleted) Send("READY=1");
     }

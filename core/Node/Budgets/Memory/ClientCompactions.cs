@@ -6,7 +6,7 @@ namespace DEngine.Core.Memory;
 internal sealed class ClientCompactions
 {
     /// <summary>How long a client is assumed to keep compacting after the last sign of it. It is three of Kubernetes' compaction intervals.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    public static readonly TimeSpan ActivityTimeout = TimeSpan.FromMinutes(15);
 
     private long _commands;
     private TimeSpan? _seenAt;
@@ -21,6 +21,6 @@ internal sealed class ClientCompactions
     public void Tick(long commands, bool isLeftLong, TimeSpan now)
     {
         if (commands > _commands || isLeftLong) _seenAt = now;
-        (_commands, AreActive) = (commands, now - _seenAt < Patience);
+        (_commands, AreActive) = (commands, now - _seenAt < ActivityTimeout);
     }
 }

@@ -8,7 +8,7 @@ namespace DEngine.Core.Tests.Replication;
 /// <summary>Covers where a transfer resumes, and when it asks the peer for its progress again.</summary>
 public sealed class SnapshotTransferTests
 {
-    private static readonly TimeSpan Patience = Ms(100);
+    private static readonly TimeSpan SilenceTimeout = Ms(100);
 
     private readonly SnapshotTransfer _transfer = new(new SnapshotId(At(1, 9), 1000, 1));
 
@@ -105,8 +105,8 @@ public sealed class SnapshotTransferTests
     [Fact]
     public void The_wait_does_not_grow_until_the_progress_request_has_been_sent()
     {
-        _transfer.AskIfSilent(Ms(1100), Patience);
-        _transfer.AskIfSilent(Ms(2000), Patience);
+        _transfer.AskIfSilent(Ms(1100), SilenceTimeout);
+        _transfer.AskIfSilent(Ms(2000), SilenceTimeout);
         _transfer.OnAsked(Ms(2000));
         AssertAsksAt(2200);
     }
@@ -128,9 +128,9 @@ public sealed class SnapshotTransferTests
 
     private void AssertAsksAt(int ms)
     {
-        _transfer.AskIfSilent(Ms(ms) - OneTick, Patience);
+        _transfer.AskIfSilent(Ms(ms) - OneTick, SilenceTimeout);
         Assert.False(_transfer.IsQuestionDue);
-        _transfer.AskIfSilent(Ms(ms), Patience);
+        _transfer.AskIfSilent(Ms(ms), SilenceTimeout);
         Assert.True(_transfer.IsQuestionDue);
         _transfer.OnAsked(Ms(ms));
     }

@@ -133,7 +133,7 @@ public sealed class CallQueueTests
         BeginTerm();
         _test.Advance(TimeSpan.FromSeconds(10));
         Place(1);
-        _test.Advance(Shop.Patience + TimeSpan.FromSeconds(49));
+        _test.Advance(Shop.CallTimeout + TimeSpan.FromSeconds(49));
         Assert.Equal(["1 Unknown"], _test.State.Results);
 
         BeginTerm();
@@ -149,9 +149,9 @@ public sealed class CallQueueTests
         Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.Close();
         BeginTerm();
-        _test.Advance(Shop.Patience * 3);
+        _test.Advance(Shop.CallTimeout * 3);
         queue = QueueOf(concurrency: 1);
-        _test.Advance(Shop.Patience);
+        _test.Advance(Shop.CallTimeout);
 
         Assert.Equal(["1 Unknown"], _test.State.Results);
         Assert.Equal("invoice/0", queue.NextOffer(Hour)?.Call.Id.Key);
@@ -199,11 +199,11 @@ public sealed class CallQueueTests
         Place(2);
         Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.OnFailed(Assert.Single(Drain(queue, TimeSpan.Zero)), "down", TimeSpan.Zero);
-        _test.Advance(Shop.Patience * 2);
+        _test.Advance(Shop.CallTimeout * 2);
         queue.Close();
-        _test.Advance(Shop.Patience);
+        _test.Advance(Shop.CallTimeout);
         queue = QueueOf(concurrency: 1);
-        _test.Advance(Shop.Patience);
+        _test.Advance(Shop.CallTimeout);
 
         Assert.Equal(["1 Unknown"], _test.State.Results);
         Assert.Empty(Drain(queue, Hour));
@@ -216,11 +216,11 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency: 4);
         FailAll(queue, calls: 1);
         Place(1);
-        _test.Advance(Shop.Patience / 2);
+        _test.Advance(Shop.CallTimeout / 2);
         Place(1);
-        Service.LastDeadlineCheckTime = Shop.Patience * 1.25;
+        Service.LastDeadlineCheckTime = Shop.CallTimeout * 1.25;
         Assert.Equal("invoice/2", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
-        _test.Advance(Shop.Patience * 0.75);
+        _test.Advance(Shop.CallTimeout * 0.75);
         Assert.Equal(["0 Unknown", "1 Unknown"], _test.State.Results);
     }
 

@@ -18,7 +18,7 @@ public sealed class ServiceTestTests
         _test.Answer("invoice/2", new Receipt("r-2"));
         _test.Fail("invoice/1", "declined");
         _test.GiveUp("invoice/4");
-        _test.Advance(Shop.Patience - Millisecond);
+        _test.Advance(Shop.CallTimeout - Millisecond);
         Assert.Equal("invoice/3", Assert.Single(_test.Calls).Key);
         _test.Advance(Millisecond);
 
@@ -67,9 +67,9 @@ public sealed class ServiceTestTests
     [Fact]
     public void An_outage_counts_toward_the_deadline_and_the_grace_period_of_a_call()
     {
-        TimeSpan grace = Shop.Patience < Minute ? Shop.Patience : Minute;
+        TimeSpan grace = Shop.CallTimeout < Minute ? Shop.CallTimeout : Minute;
         _test.Send(new Order(1));
-        _test.Outage(Shop.Patience);
+        _test.Outage(Shop.CallTimeout);
         _test.Send(new Order(2));
         _test.Advance(grace - Millisecond);
         Assert.Empty(_test.State.Results);

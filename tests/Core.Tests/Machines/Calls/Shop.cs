@@ -27,7 +27,7 @@ internal sealed record Books(ImmutableList<string> Results, bool IsBroken = fals
 
 internal sealed class Shop : ReplicatedService<Books>
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(15);
 
     public Shop(int version = 1)
         : base(new Books([]), version)
@@ -40,7 +40,7 @@ internal sealed class Shop : ReplicatedService<Books>
         AddCall<Charge, Receipt>((books, charge, result, _) => books.IsBroken ? throw new KeyNotFoundException() : books with
         {
             Results = books.Results.Add($"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer.Number : result.Error)}".Trim()),
-        }).GiveUpAfter(Patience);
+        }).GiveUpAfter(CallTimeout);
         AddCommand<Offer, bool>((books, offer, context) =>
         {
             if (offer.Date is { } date) context.ScheduleAt(offer.Name, date, new Close(offer.Name));

@@ -26,10 +26,10 @@ public sealed class NodeOperationTests
     public void An_operation_waits_for_a_leader_until_its_deadline()
     {
         var node = new ScriptedNode();
-        TimeSpan patience = TimeSpan.FromMilliseconds(20);
-        Submit(node, patience);
-        Assert.Equal(node.Now + patience, node.Node.NextDeadline);
-        node.Wait(patience - Instant);
+        TimeSpan timeout = TimeSpan.FromMilliseconds(20);
+        Submit(node, timeout);
+        Assert.Equal(node.Now + timeout, node.Node.NextDeadline);
+        node.Wait(timeout - Instant);
         Assert.Empty(node.Operations);
         node.Wait(Instant);
         Assert.Equal([(1, OperationOutcome.NoLeader)], node.Operations);
@@ -114,6 +114,6 @@ public sealed class NodeOperationTests
         Assert.Equal([(1, OperationOutcome.Unknown), (2, OperationOutcome.NoLeader)], leader.Operations);
     }
 
-    private static void Submit(ScriptedNode node, TimeSpan patience, ulong token = 1) =>
-        node.Node.SubmitOperation(token, CommandBuffer.Copy([4, 2]), node.Now + patience, node.Now);
+    private static void Submit(ScriptedNode node, TimeSpan timeout, ulong token = 1) =>
+        node.Node.SubmitOperation(token, CommandBuffer.Copy([4, 2]), node.Now + timeout, node.Now);
 }

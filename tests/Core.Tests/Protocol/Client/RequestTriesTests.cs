@@ -45,9 +45,9 @@ public sealed class RequestTriesTests
     {
         var tries = new RequestTries(1, changes: true, first: 0, TimeSpan.FromSeconds(40));
         TimeSpan now = TimeSpan.Zero;
-        while (tries.MayBegin(now) && tries.PatienceWith(now) is { TotalSeconds: > 0.1 and < 5 } patience)
+        while (tries.MayBegin(now) && tries.PatienceWith(now) is { TotalSeconds: > 0.1 and < 5 } timeout)
         {
-            now += patience;
+            now += timeout;
             tries.After(TryEnd.NotSent);
         }
 

@@ -47,7 +47,7 @@ internal sealed class ArchivePlace : IDisposable
     {
         await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(await SaveAsync(point, services)), cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return engine;
     }
 

@@ -60,7 +60,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
     {
         await using var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new Counter(version: 1) } };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await _place.UntilArchivedAsync(await engine.Client.PutAsync("k", "v"));
         await EngineCluster.UntilAsync(() => engine.Metrics.AppliedIndex >= engine.Metrics.BackupRevision + 3);
         Assert.Equal(TimeSpan.Zero, engine.Metrics.BackupAge);

@@ -28,7 +28,7 @@ public sealed class ArchiveWritingTests : IDisposable
             await cluster.UntilLoggedAsync("Cannot write to the archive");
             await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupAge > TimeSpan.Zero);
             await cluster.StopNodeAsync(1);
-            await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         }
 
         await _place.UntilArchivedAsync(last);
@@ -126,7 +126,7 @@ public sealed class ArchiveWritingTests : IDisposable
         await cluster.StopNodeAsync(1);
         cluster.KnownLevel = FeatureLevel.Newest;
         EmbeddedEngine engine = await cluster.StartNodeAsync(1, _place.Configure);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await cluster.UntilLoggedAsync("dengine upgrade");
         Assert.Empty(_place.FilesOf("*"));
 

@@ -92,7 +92,7 @@ public sealed class CallTests : IDisposable
         {
             await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return "paid";
-        }, patience: TimeSpan.FromSeconds(2));
+        }, timeout: TimeSpan.FromSeconds(2));
         await cluster.Running[0].Service(Name).SendAsync(new Order(1));
 
         await Waiting.UntilAsync(() => Measure(cluster.Running[0], "dengine_late_call_outcomes_total") == 1);
@@ -146,10 +146,10 @@ public sealed class CallTests : IDisposable
     }
 
     private Task<EmbeddedTestCluster> StartAsync(
-        int nodes, Func<Charge, CallAttempt, CancellationToken, Task<string>> bank, CallHandlerOptions? options = null, TimeSpan? patience = null) =>
+        int nodes, Func<Charge, CallAttempt, CancellationToken, Task<string>> bank, CallHandlerOptions? options = null, TimeSpan? timeout = null) =>
         LoggedCluster.StartAsync(nodes, new EngineServices
         {
-            StateMachines = { [Name] = () => new Shop(patience ?? Timeout.InfiniteTimeSpan) },
+            StateMachines = { [Name] = () => new Shop(timeout ?? Timeout.InfiniteTimeSpan) },
             Calls = { [Name] = new CallHandlers().Add(bank, options ?? new() { Concurrency = 32, PauseMin = TimeSpan.FromMilliseconds(10) }) },
             LoggerFactory = _loggers,
             RequestTimeout = Waiting.Limit,
@@ -175,7 +175,7 @@ public sealed class CallTests : IDisposable
 
     internal class Shop : ReplicatedService<ImmutableList<string>>
     {
-        public Shop(TimeSpan patience, bool isFragile = false)
+        public Shop(TimeSpan timeout, bool isFragile = false)
             : base([])
         {
             AddCommand<Order, bool>((results, order, context) =>
@@ -190,7 +190,7 @@ public sealed class CallTests : IDisposable
             });
             AddTimer<Remind>((results, _, _) => Note(results, "reminded"));
             AddCall<Charge, string>((results, charge, result, _) =>
-                Note(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim())).GiveUpAfter(patience);
+                Note(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim())).GiveUpAfter(timeout);
             AddQuery<Results, ImmutableList<string>>((results, _) => results);
 
             ImmutableList<string> Note(ImmutableList<string> results, string line) => isFragile && _isBroken ? throw new KeyNotFoundException() : results.Add(line);

@@ -66,7 +66,7 @@ public sealed class DurableMachineTests
         await cluster.StartNodeAsync(node);
         await cluster.AssertCountsAsync("a=2 b=1 c=1");
         await cluster.UntilLoggedAsync(logged);
-        await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await cluster.CheckpointAsync();
         await EngineCluster.UntilAsync(() => cluster.DirectoriesOf(node) is [var only] && only != Path.GetDirectoryName(file));
     }
@@ -140,7 +140,7 @@ public sealed class DurableMachineTests
         await cluster.CheckpointAsync();
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await cluster.StartNodeAsync(node);
-        await leader.ReplaceMemberAsync((uint)node).WaitAsync(EngineCluster.Patience);
+        await leader.ReplaceMemberAsync((uint)node).WaitAsync(EngineCluster.WaitLimit);
         await cluster.AssertCountsAsync("a=2 b=1");
 
         await cluster.CheckpointAsync();

@@ -23,7 +23,7 @@ public sealed class BlockedCallTests
         using var giveUp = new CancellationTokenSource();
         var services = new EngineServices { MachineRun = cluster.MachineRun, StateMachines = { ["ledger"] = Create } };
         Task starting = EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services, giveUp.Token);
-        await _reached.Task.WaitAsync(EngineCluster.Patience);
+        await _reached.Task.WaitAsync(EngineCluster.WaitLimit);
         await giveUp.CancelAsync();
         await AssertNamedAsync(starting, member);
 
@@ -61,10 +61,10 @@ public sealed class BlockedCallTests
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
         await engine.WaitReadyAsync();
         Task adding = engine.AddAsync(1);
-        await _reached.Task.WaitAsync(EngineCluster.Patience);
-        await engine.StopAsync().WaitAsync(EngineCluster.Patience);
+        await _reached.Task.WaitAsync(EngineCluster.WaitLimit);
+        await engine.StopAsync().WaitAsync(EngineCluster.WaitLimit);
         string[] lines = [.. cluster.Loggers.LinesOf(EngineLog.EngineCategory)];
-        Exception? outcome = await Record.ExceptionAsync(() => adding.WaitAsync(EngineCluster.Patience));
+        Exception? outcome = await Record.ExceptionAsync(() => adding.WaitAsync(EngineCluster.WaitLimit));
         _released.SetResult();
         Assert.True(member == "Apply" ? outcome is UnknownOutcomeException : outcome is not TimeoutException, $"{outcome}");
         Assert.Contains(lines, line => line.Contains($"{member} of the state machine \"ledger\"", StringComparison.Ordinal) && line.Contains("stopping without waiting for it", StringComparison.Ordinal));
@@ -76,12 +76,12 @@ public sealed class BlockedCallTests
     {
         if (called != member) return;
         _reached.TrySetResult();
-        _released.Task.Wait(2 * EngineCluster.Patience);
+        _released.Task.Wait(2 * EngineCluster.WaitLimit);
     };
 
     private async Task AssertNamedAsync(Task cancelled, string member)
     {
-        OperationCanceledException left = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(EngineCluster.Patience));
+        OperationCanceledException left = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(EngineCluster.WaitLimit));
         _released.SetResult();
         Assert.Contains($"{member} of the state machine \"ledger\"", left.Message, StringComparison.Ordinal);
     }

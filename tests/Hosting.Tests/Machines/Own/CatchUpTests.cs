@@ -18,7 +18,7 @@ public sealed class CatchUpTests
         })
         {
             StateMachines = { ["ledger"] = () => new Ledger(initialRecords: 10) },
-            RequestTimeout = EngineCluster.Patience,
+            RequestTimeout = EngineCluster.WaitLimit,
         };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         EmbeddedEngine leader = await cluster.LeaderAsync();

@@ -11,7 +11,7 @@ internal static class LedgerCluster
         var cluster = new EngineCluster(nodes, options => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (snapshotEntries, 0))
         {
             StateMachines = { ["ledger"] = create },
-            RequestTimeout = EngineCluster.Patience,
+            RequestTimeout = EngineCluster.WaitLimit,
         };
         for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
         return cluster;

@@ -35,7 +35,7 @@ public sealed class EditAndRunTests
         await cluster.UntilLoggedAsync("without a new version: command=Withdraw");
 
         EmbeddedEngine second = await cluster.StartNodeAsync(2);
-        await second.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await second.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(40, await second.Service("bank").SendAsync(new Withdraw(30)));
     }
 
@@ -96,7 +96,7 @@ public sealed class EditAndRunTests
         for (int node = 1; node <= members; node++)
         {
             await cluster.StopNodeAsync(node);
-            await (await cluster.StartNodeAsync(node)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+            await (await cluster.StartNodeAsync(node)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         }
 
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.Service("bank").SendAsync(new Withdraw(30)));

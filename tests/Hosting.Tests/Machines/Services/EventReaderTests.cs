@@ -16,7 +16,7 @@ public sealed class EventReaderTests
         await using EngineCluster cluster = await StartAsync(3, EngineCluster.Quick);
         int first = (int)(await cluster.LeaderAsync()).NodeId;
         using var proxy = new Network.Tests.LoopbackProxy(cluster.PortOf(first));
-        await using var client = new DEngineClient(new DEngineClientOptions { Endpoints = [proxy.Address], RequestTimeout = EngineCluster.Patience });
+        await using var client = new DEngineClient(new DEngineClientOptions { Endpoints = [proxy.Address], RequestTimeout = EngineCluster.WaitLimit });
         IServiceClient shop = client.Service("shop");
         Task<List<ServiceEvent>> reading = shop.TakeAsync(Count);
         var receipts = new string[Count];

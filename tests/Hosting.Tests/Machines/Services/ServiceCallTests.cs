@@ -131,7 +131,7 @@ public sealed partial class ServiceCallTests
     public async Task The_error_for_a_command_that_a_stuck_handler_blocks_names_the_handler()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
@@ -143,7 +143,7 @@ public sealed partial class ServiceCallTests
     public async Task A_command_that_is_not_exposed_reveals_nothing_about_a_stuck_handler_to_a_remote_caller()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
@@ -163,7 +163,7 @@ public sealed partial class ServiceCallTests
     public async Task A_slow_handler_is_never_reported_as_a_full_disk()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         for (int rejections = 0, sent = 0; rejections < 20 && sent < 2000; sent++)
         {

@@ -17,10 +17,10 @@ internal static class Shops
 
     /// <summary>A client that first connects to one node, and discovers the others.</summary>
     public static DEngineClient ClientAt(this EngineCluster cluster, int node) =>
-        new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(node)], RequestTimeout = EngineCluster.Patience, SilenceTimeout = EngineCluster.Patience });
+        new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(node)], RequestTimeout = EngineCluster.WaitLimit, SilenceTimeout = EngineCluster.WaitLimit });
 
     public static Task<List<ServiceEvent>> TakeAsync(this IServiceClient service, int count, EventPosition after = default) =>
-        service.ReadEventsAsync(after).Take(count).ToListAsync().AsTask().WaitAsync(EngineCluster.Patience);
+        service.ReadEventsAsync(after).Take(count).ToListAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
 
     /// <summary>Asserts that a request fails with a code, and with a message that names its cause.</summary>
     public static async Task AssertRejectedAsync<T>(ValueTask<T> request, string code, string cause)

@@ -53,7 +53,7 @@ public sealed class ArchiveReaderTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => archive.SaveAsync(Stream.Null, cancellationToken: stop.Token).WaitAsync(Waiting.Limit));
 
         using S3Archive place = Files.OpenS3(server.Location);
-        using RetryingArchive hasty = new(place, warn: null, CancellationToken.None) { Patience = TimeSpan.FromSeconds(2) };
+        using RetryingArchive hasty = new(place, warn: null, CancellationToken.None) { RetryTimeout = TimeSpan.FromSeconds(2) };
         Assert.Contains("has been unavailable", Assert.Throws<IOException>(() => hasty.Names()).Message, StringComparison.Ordinal);
     }
 

@@ -7,9 +7,9 @@ namespace DEngine.Server.Tests.Etcd.Admin;
 /// <summary>A client for a node's JSON gateway. JSON is written with single quotes.</summary>
 internal sealed class GatewayClient(string address) : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
-    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}"), Timeout = Patience };
+    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}"), Timeout = WaitLimit };
 
     public static Task<EmbeddedTestCluster> StartClusterAsync(int nodes) => SteadyCluster.StartAsync(nodes, new EngineServices().WithEtcdApi());
 

@@ -116,7 +116,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
         async Task UntilAsync(string text)
         {
             string? line;
-            do Assert.NotNull(line = await lines.ReadLineAsync().WaitAsync(GatewayClient.Patience));
+            do Assert.NotNull(line = await lines.ReadLineAsync().WaitAsync(GatewayClient.WaitLimit));
             while (!line.Contains(text, StringComparison.Ordinal));
         }
     }
@@ -143,7 +143,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     }
 
     private static async Task<JsonElement> NextAsync(StreamReader lines) =>
-        JsonSerializer.Deserialize<JsonElement>((await lines.ReadLineAsync().WaitAsync(GatewayClient.Patience))!).GetProperty("result");
+        JsonSerializer.Deserialize<JsonElement>((await lines.ReadLineAsync().WaitAsync(GatewayClient.WaitLimit))!).GetProperty("result");
 
     private sealed class MethodNames : ServiceBinderBase
     {

@@ -69,7 +69,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
             Cluster = { NodeId = 26, ListenAddress = address, DbRootDir = directory.Path, InitialCluster = [new() { Id = 1, Address = cluster.Endpoints[0] }, learner] },
         };
         await using EmbeddedEngine joining = await EmbeddedEngine.StartAsync(options, new EngineServices().WithEtcdApi());
-        _ = await joining.WaitReadyAsync().WaitAsync(GatewayClient.Patience);
+        _ = await joining.WaitReadyAsync().WaitAsync(GatewayClient.WaitLimit);
         _ = await first.CallAsync("cluster/member/remove", "{'ID':26}");
         Assert.Equal(
             $"{{'ID':'26','name':'node26','peerURLs':['http://{address}'],'clientURLs':['http://{address}'],'isLearner':true}}",

@@ -16,7 +16,7 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
 
     private RaftClientService.RaftClientServiceClient Client => new(_channel);
 
-    private static DateTime Deadline => DateTime.UtcNow + GatewayClient.Patience;
+    private static DateTime Deadline => DateTime.UtcNow + GatewayClient.WaitLimit;
 
     public void Dispose() => _channel.Dispose();
 

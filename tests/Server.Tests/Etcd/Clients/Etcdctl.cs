@@ -22,7 +22,7 @@ internal sealed class Etcdctl(params IEnumerable<string> endpoints)
     /// <summary>Retries a command that is rejected until a node has started or caught up, and returns its output.</summary>
     public async Task<string> RepeatAsync(string command)
     {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; ; await Task.Delay(200))
+        for (DateTime deadline = DateTime.UtcNow + RealCluster.WaitLimit; ; await Task.Delay(200))
         {
             using Tool tool = Start(command);
             if (await tool.EndAsync() == 0) return OneLine(tool.Out);

@@ -53,7 +53,7 @@ public sealed class LibraryTests
         await RealCluster.UntilAsync(async () => (await client.GetRangeAsync("report/")).Count == 2);
         Assert.False(waiting.IsCompleted);
         await client.UnlockAsync(new V3Lockpb.UnlockRequest { Key = held.Key });
-        Assert.Equal($"report/{other:x}", (await waiting.WaitAsync(RealCluster.Patience)).Key.ToStringUtf8());
+        Assert.Equal($"report/{other:x}", (await waiting.WaitAsync(RealCluster.WaitLimit)).Key.ToStringUtf8());
         await client.ProclaimAsync(new V3Electionpb.ProclaimRequest { Leader = won.Leader, Value = Bytes.Of("two") });
         Assert.Equal("two", (await client.LeaderAsync(new V3Electionpb.LeaderRequest { Name = Bytes.Of("chief") })).Kv.Value.ToStringUtf8());
         await client.LeaseRevokeAsync(new() { ID = lease });

@@ -42,7 +42,7 @@ internal sealed class GrpcConnection(string address) : Connection
         Method<IMessage, IMessage> method = new(MethodType.Unary, rpc.Service.FullName, rpc.Name, marshaller, marshaller);
         try
         {
-            CallOptions options = new(deadline: DateTime.UtcNow + RealCluster.Patience);
+            CallOptions options = new(deadline: DateTime.UtcNow + RealCluster.WaitLimit);
             return Parse(Formatter.Format(await _channel.CreateCallInvoker().AsyncUnaryCall(method, null, options, request)));
         }
         catch (RpcException error)

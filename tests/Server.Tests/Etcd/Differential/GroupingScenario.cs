@@ -15,7 +15,7 @@ internal sealed record EventGroup(int Count, string Events, bool IsFragment);
 /// <summary>Writes to one store, watches the prefix "w/", and records how the events are grouped into responses.</summary>
 internal sealed class GroupingScenario(Connection connection) : IDisposable
 {
-    private readonly CancellationTokenSource _end = new(2 * RealCluster.Patience);
+    private readonly CancellationTokenSource _end = new(2 * RealCluster.WaitLimit);
     private IAsyncEnumerator<JsonObject>? _responses;
 
     public List<EventGroup> Groups { get; } = [];

@@ -62,7 +62,7 @@ internal sealed class WatchStream : IDisposable
     private async Task<JsonObject?> ReadAsync(string awaited)
     {
         Task<bool> next = _responses.MoveNextAsync().AsTask();
-        if (await Task.WhenAny(next, Task.Delay(RealCluster.Patience, _end.Token)) != next || !await next)
+        if (await Task.WhenAny(next, Task.Delay(RealCluster.WaitLimit, _end.Token)) != next || !await next)
             throw new InvalidDataException($"the watch stream does not send {awaited}");
         JsonObject response = _responses.Current;
         if (response["events"] is not JsonArray batch) return response;

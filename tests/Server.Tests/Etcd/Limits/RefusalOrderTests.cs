@@ -76,7 +76,7 @@ public sealed class RejectionOrderTests(SecuredNode node) : IClassFixture<Secure
         if (encoding is not null) headers.Add("grpc-internal-encoding-request", encoding);
         Method<byte[], byte[]> method = new(MethodType.ServerStreaming, path.Split('/')[1], path.Split('/')[2], Raw, Raw);
         using AsyncServerStreamingCall<byte[]> call =
-            node.Channel.CreateCallInvoker().AsyncServerStreamingCall(method, null, new(headers, DateTime.UtcNow + RealCluster.Patience), request);
+            node.Channel.CreateCallInvoker().AsyncServerStreamingCall(method, null, new(headers, DateTime.UtcNow + RealCluster.WaitLimit), request);
         return (await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext())).Status;
     }
 }

@@ -18,7 +18,7 @@ public sealed class FollowerTests
     [Fact]
     public async Task Every_kind_of_write_is_applied_by_the_node_before_it_responds()
     {
-        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.Patience);
+        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.WaitLimit);
         (KV.KVClient keys, Lease.LeaseClient leases) = (follower.Keys, follower.Leases);
         Election.ElectionClient elections = new(follower.Channel);
         DEngine.Etcd.Rpc.Locks.Lock.LockClient locks = new(follower.Channel);
@@ -53,7 +53,7 @@ public sealed class FollowerTests
             for (int call = 0; call < 200 && !write.IsCompleted; call++) await follower.GetStatusAsync();
             if (write.IsCompleted && (await follower.GetStatusAsync()).RaftAppliedIndex == before) early.Add(name);
             follower.ResumeDisk();
-            await write.WaitAsync(RealCluster.Patience);
+            await write.WaitAsync(RealCluster.WaitLimit);
         }
 
         Assert.Empty(early);
@@ -79,7 +79,7 @@ public sealed class FollowerTests
     public async Task A_node_without_a_majority_serves_serializable_reads_and_opens_watches_alone()
     {
         const string Future = "etcdserver: mvcc: required revision is a future revision";
-        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.Patience);
+        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.WaitLimit);
         long written = await follower.PutAsync("own");
         await follower.StopOtherNodesAsync();
 
@@ -101,7 +101,7 @@ public sealed class FollowerTests
     [Fact]
     public async Task A_watch_from_now_delivers_a_committed_write_that_its_node_has_not_applied_yet()
     {
-        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.Patience);
+        await using LaggingFollower follower = await LaggingFollower.StartAsync(RealCluster.WaitLimit);
         long applied = await follower.FallBehindAsync();
         long released = await follower.Leader.Client.PutAsync("lock", "released");
 
@@ -128,7 +128,7 @@ public sealed class FollowerTests
     [Fact]
     public async Task A_witness_rejects_writes_and_watches_instead_of_waiting_for_data_that_it_never_gets()
     {
-        EngineServices services = new EngineServices { RequestTimeout = RealCluster.Patience }.WithEtcdApi();
+        EngineServices services = new EngineServices { RequestTimeout = RealCluster.WaitLimit }.WithEtcdApi();
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, services, options => options.Cluster.InitialCluster[2].Witness = true);
         using GrpcChannel channel = TestedCluster.OpenChannel(cluster.Endpoints[2]);
 

@@ -50,7 +50,7 @@ internal sealed class Tool : IDisposable
     {
         In.Close();
         Task exit = _process.WaitForExitAsync();
-        Assert.True(await Task.WhenAny(exit, Task.Delay(3 * RealCluster.Patience)) == exit, $"no end of {this}");
+        Assert.True(await Task.WhenAny(exit, Task.Delay(3 * RealCluster.WaitLimit)) == exit, $"no end of {this}");
         return _process.ExitCode;
     }
 
@@ -68,7 +68,7 @@ internal sealed class Tool : IDisposable
     public void Kill()
     {
         _process.Kill(entireProcessTree: true);
-        _process.WaitForExit(RealCluster.Patience);
+        _process.WaitForExit(RealCluster.WaitLimit);
     }
 
     public void Dispose()

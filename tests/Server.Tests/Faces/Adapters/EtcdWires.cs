@@ -28,7 +28,7 @@ internal sealed class GrpcWire(string address) : IEtcdWire, IDisposable
         Marshaller<IMessage> messages = new(message => message.ToByteArray(), new MessageParser<T>(() => new()).ParseFrom);
         using AsyncServerStreamingCall<IMessage> call = _channel.CreateCallInvoker().AsyncServerStreamingCall(
             new Method<IMessage, IMessage>(MethodType.ServerStreaming, $"etcdserverpb.{route.Service}", route.Method, messages, messages), null,
-            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + (2 * RealCluster.Patience), cancellationToken), request);
+            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + (2 * RealCluster.WaitLimit), cancellationToken), request);
         while (await call.ResponseStream.MoveNext(cancellationToken)) yield return (T)call.ResponseStream.Current;
     }
 

@@ -10,7 +10,7 @@ internal sealed class HttpWire(string address) : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
     {
         BaseAddress = new Uri($"http://{address}"),
-        Timeout = 2 * RealCluster.Patience,
+        Timeout = 2 * RealCluster.WaitLimit,
     };
 
     /// <summary>Sends a POST, or a GET if there is no body, and returns the response line by line.</summary>

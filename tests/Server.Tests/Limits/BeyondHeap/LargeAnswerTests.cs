@@ -24,7 +24,7 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
     {
         BaseAddress = new Uri($"http://{store.Cluster.Endpoints}"),
-        Timeout = RealCluster.Patience,
+        Timeout = RealCluster.WaitLimit,
     };
 
     private readonly List<IDisposable> _stalled = [];
@@ -132,14 +132,14 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
     public async Task Many_native_watches_of_different_values_are_all_served()
     {
         long[] revisions = await RevisionsAsync();
-        using CancellationTokenSource patience = new(RealCluster.Patience);
+        using CancellationTokenSource timeout = new(RealCluster.WaitLimit);
 
         await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
         {
-            await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+            await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
             await Task.WhenAll(revisions.Select(async (revision, number) =>
             {
-                WatchBatch first = await client.WatchAsync(KeyOf(number), new() { FromRevision = revision }, patience.Token).FirstAsync(patience.Token);
+                WatchBatch first = await client.WatchAsync(KeyOf(number), new() { FromRevision = revision }, timeout.Token).FirstAsync(timeout.Token);
                 Assert.Equal(ValueOf(number), Encoding.UTF8.GetString(first.Events[0].Entry.Value.Span));
             }));
         }));
@@ -150,7 +150,7 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
     [Fact]
     public async Task Stalled_native_clients_do_not_fail_other_clients()
     {
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = store.Cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         long revision = await client.PutAsync("other", "1");
         for (int i = 0; i < 12; i++) await StallNativeAsync();
 

@@ -12,7 +12,7 @@ public sealed class LargeLogTests
     public async Task A_log_that_is_larger_than_the_heap_can_be_inspected()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[raft.snapshot]\nenable = false");
-        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
+        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit }))
         {
             for (int number = 0; number < 80; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
         }
@@ -36,7 +36,7 @@ public sealed class LargeLogTests
         using ScratchDirectory directory = new();
         string backup = Path.Combine(directory.Path, "backup");
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = {(hasCheckpoints ? "true" : "false")}");
-        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience }))
+        await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit }))
         {
             for (int number = 0; number < Puts; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
         }

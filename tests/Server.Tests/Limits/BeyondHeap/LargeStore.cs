@@ -37,7 +37,7 @@ public class LargeStore : IAsyncLifetime
         Cluster = await RealCluster.StartAsync(nodes: 1, Settings, WithHeapOf(192));
         Channel = GrpcChannel.ForAddress(
             $"http://{Cluster.Endpoints}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = Cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = Cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         for (int number = 0; number < Keys; number++) await client.PutAsync(KeyOf(number), ValueOf(number));
     }
 

@@ -41,7 +41,7 @@ internal static class CorruptedValue
     }
 
     public static DEngineClient ClientOf(RealCluster cluster) =>
-        new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
+        new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
 
     /// <summary>Kills the node, and overwrites part of the value in its page.</summary>
     /// <returns>The name of the page's file.</returns>

@@ -107,7 +107,7 @@ public sealed class LastCopyTests
 
         Task<Session> RunAsync(string command, byte[]? input = null) => Session.RunWith(
             [
-                .. command.Split(' '), "--endpoints", $"https://{cluster.Endpoints}", "--wait", "--timeout", $"{RealCluster.Patience.TotalSeconds}",
+                .. command.Split(' '), "--endpoints", $"https://{cluster.Endpoints}", "--wait", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}",
                 "--cacert", $"{certs}/ca.pem", "--cert", $"{certs}/client.pem", "--key", $"{certs}/client-key.pem",
             ],
             endpoints: null, input: input);

@@ -160,7 +160,7 @@ public sealed class MissingPageTests
     }
 
     private static Task<Session> AcceptLossAsync(RealCluster cluster, int node, params string[] flags) =>
-        UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.Patience.TotalSeconds}"]);
+        UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}"]);
 
     /// <summary>Retries an admin request that the node rejects until every member has responded to that node.</summary>
     private static async Task<Session> UntilHeardAsync(string[] arguments)

@@ -8,7 +8,7 @@ namespace DEngine.Server.Http;
 internal static class Http2Preface
 {
     /// <summary>The timeout for the first bytes, which matches Kestrel's timeout for request headers.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PrefaceTimeout = TimeSpan.FromSeconds(30);
 
     private static ReadOnlySpan<byte> Start => "PRI"u8;
 
@@ -23,7 +23,7 @@ internal static class Http2Preface
     /// </summary>
     private static async ValueTask<bool?> IsHttp2Async(PipeReader input)
     {
-        using CancellationTokenSource deadline = new(Patience);
+        using CancellationTokenSource deadline = new(PrefaceTimeout);
         try
         {
             while (true)

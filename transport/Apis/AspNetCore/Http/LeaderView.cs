@@ -7,7 +7,7 @@ namespace DEngine.Server.Http;
 /// <summary>Gets the member list from the leader, because only the leader knows each member's progress.</summary>
 internal static class LeaderView
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the leader's <c>members</c> as JSON, or null if that node does not respond in time or is no longer the leader.</summary>
     public static async Task<string?> MembersAsync(HttpContext context, ClusterView view, LeaderInfo leader) =>
@@ -19,14 +19,14 @@ internal static class LeaderView
     public static async Task<JsonElement?> AskAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path)
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        patience.CancelAfter(Patience);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        timeoutSource.CancelAfter(ResponseTimeout);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
             Callers.PassOn(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
-            byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
+            byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
             JsonElement root = JsonElement.Parse(body);
             bool leads = root.GetProperty("role").ValueEquals("leader"u8) && root.GetProperty("node_id").GetUInt32() == leader.NodeId;
             return leads && root.TryGetProperty("members", out _) ? root : null;

@@ -10,7 +10,7 @@ namespace DEngine.Server.Http;
 /// </summary>
 internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers, long? walBytes = null)
 {
-    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Collects the report. The engine checks the caller's permissions, both here and on the leader.</summary>
     public static async Task<MachineReport> GatherAsync(HttpContext context, NodeParts parts, string name, int rowsMax, bool withState)
@@ -49,15 +49,15 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
     private static async Task<JsonElement?> AskLeaderAsync(HttpContext context, ClusterView view, string path)
     {
         if (view.Leader is not { } leader || leader.NodeId == view.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        patience.CancelAfter(LeaderPatience);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        timeoutSource.CancelAfter(LeaderTimeout);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
             Callers.PassOn(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             if (response.StatusCode != HttpStatusCode.OK) return null;
-            byte[] body = await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
             JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
             return lists.ValueKind == JsonValueKind.Object ? lists : null;
         }

@@ -7,12 +7,12 @@ namespace DEngine.Server.Metrics;
 internal static class ClusterMetrics
 {
     /// <summary>The timeout of the status query, so that a hung event loop loses only these metrics and not the whole page.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(500);
 
     public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness nodeReadiness, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = new(Patience);
-        Task<EngineStatus> asked = view.GetStatusAsync(patience.Token);
+        using CancellationTokenSource timeoutSource = new(StatusTimeout);
+        Task<EngineStatus> asked = view.GetStatusAsync(timeoutSource.Token);
         Readiness readiness = await nodeReadiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
         KeyValuePair<string, object?> node = new("node_id", view.NodeId);
         string? version = typeof(EngineMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;

@@ -17,7 +17,7 @@ internal sealed class TopApi(NodeHandle node)
     public const string Path = "/top";
 
     /// <summary>The timeout for another node's response. It is longer than a node without a leader takes to authorize the caller.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     public async Task TopAsync(HttpContext context)
     {
@@ -58,22 +58,22 @@ internal sealed class TopApi(NodeHandle node)
     private static async Task<(EngineMember, NodeLoad?, string?)> AskAsync(HttpContext context, ClusterView view, EngineMember member, bool withData)
     {
         if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return (member, null, "has no known address");
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        patience.CancelAfter(Patience);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        timeoutSource.CancelAfter(ResponseTimeout);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, $"{Path}?own=true&data={withData}"));
             Callers.PassOn(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode) return (member, null, ProblemOf(response.StatusCode));
-            byte[] body = await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
             return JsonSerializer.Deserialize(body, TopJson.Default.NodeLoad) is { Callers: not null, Keys: not null } load ? (member, load, null) : throw new JsonException();
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or JsonException)
         {
             return (member, null, error switch
             {
-                OperationCanceledException => $"did not respond within {Patience.TotalSeconds} s",
+                OperationCanceledException => $"did not respond within {ResponseTimeout.TotalSeconds} s",
                 HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } => "cannot be reached",
                 _ => "returned no readable response",
             });

@@ -15,7 +15,7 @@ internal sealed class ClientAddresses
     /// <summary>Marks a member list request from another node, so that the receiving node does not query further nodes.</summary>
     private const string AskedByNodeHeader = "DEngine-Asked-By-Node";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
 
@@ -41,12 +41,12 @@ internal sealed class ClientAddresses
     private static async Task<string?> AskAsync(ClusterView view, EngineMember member)
     {
         if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return null;
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource timeoutSource = new(ResponseTimeout);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list")) { Headers = { { AskedByNodeHeader, "true" } } };
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
-            using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false));
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
+            using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false));
             return OwnAddressIn(list.RootElement, view.History.Root, member.Id);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or KeyNotFoundException or InvalidOperationException)

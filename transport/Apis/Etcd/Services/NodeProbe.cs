@@ -8,16 +8,16 @@ namespace DEngine.Etcd.Services;
 /// <summary>Asks a node for its ID, which etcd's request to add a member does not contain.</summary>
 internal static class NodeProbe
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
     /// <returns>The node's ID, or null if no node with the HTTP API responds at that address.</returns>
     public static async Task<uint?> IdAtAsync(ClusterView view, NodeAddress address, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using CancellationTokenSource timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(ProbeTimeout);
         try
         {
-            byte[] body = await NodeCalls.Of(view).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
+            byte[] body = await NodeCalls.Of(view).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), timeoutSource.Token).ConfigureAwait(false);
             using JsonDocument response = JsonDocument.Parse(body);
             return response.RootElement.GetProperty("node_id").GetUInt32();
         }

@@ -15,7 +15,7 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
     /// <summary>
     /// The timeout for sending one blob. A node writes only two backups at a time, and HTTP/2 does not disconnect a client that has stopped reading.
     /// </summary>
-    private static readonly TimeSpan BlobPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BlobTimeout = TimeSpan.FromMinutes(1);
 
     private readonly IncrementalHash? _systemHash = OpenSsl.IsMissing ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly PortableSha256 _portableHash = new();
@@ -71,9 +71,9 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
 
     private async Task SendAsync(ReadOnlyMemory<byte> blob, ulong remainingBytes, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(BlobPatience);
+        using CancellationTokenSource timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(BlobTimeout);
         SnapshotResponse response = new() { Header = call.Header(), RemainingBytes = remainingBytes, Blob = ByteString.CopyFrom(blob.Span) };
-        await responses.WriteAsync(response, patience.Token).ConfigureAwait(false);
+        await responses.WriteAsync(response, timeoutSource.Token).ConfigureAwait(false);
     }
 }

@@ -32,10 +32,10 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     /// Waits for an election to finish, which gives a new stream the same time as an open one. When a leader stops, its streams reach the other nodes during
     /// the election, and "no leader" would make their clients abandon the watches. Kubernetes would then list all objects of a kind again.
     /// </summary>
-    private async Task OutlastElectionAsync(NodeReadiness readiness, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task OutlastElectionAsync(NodeReadiness readiness, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
-        waiting.CancelAfter(patience);
+        waiting.CancelAfter(timeout);
         try
         {
             await readiness.WaitReadyAsync(waiting.Token).ConfigureAwait(false);

@@ -11,7 +11,7 @@ namespace DEngine.Etcd.Serving;
 /// </summary>
 internal static class LingeringClose
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
 
     public static ConnectionDelegate Around(ConnectionDelegate http2) => async connection =>
     {
@@ -24,7 +24,7 @@ internal static class LingeringClose
 
     private static async Task DiscardAsync(PipeReader input)
     {
-        using CancellationTokenSource deadline = new(Patience);
+        using CancellationTokenSource deadline = new(LingerTimeout);
         try
         {
             for (ReadResult read = default; !read.IsCompleted; input.AdvanceTo(read.Buffer.End)) read = await input.ReadAsync(deadline.Token).ConfigureAwait(false);

@@ -10,7 +10,7 @@ namespace DEngine.Etcd.Serving;
 /// <param name="context">The call.</param>
 internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpContext context) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HoldCheckInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CapacityPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
@@ -29,7 +29,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
-                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfOthersLack(), null, Patience, Patience));
+                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfOthersLack(), null, HoldCheckInterval, HoldCheckInterval));
                 return isHeld;
             }
 

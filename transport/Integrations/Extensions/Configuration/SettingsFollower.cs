@@ -25,8 +25,8 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     public Task StartBlocking()
     {
         long start = Stopwatch.GetTimestamp();
-        using var patience = new CancellationTokenSource(options.StartTimeout);
-        if (ReadAsync(blocks: true, patience.Token).Exception?.InnerException is { } error) OnFailed(error);
+        using var timeoutSource = new CancellationTokenSource(options.StartTimeout);
+        if (ReadAsync(blocks: true, timeoutSource.Token).Exception?.InnerException is { } error) OnFailed(error);
         if (options.StartTimeout == Timeout.InfiniteTimeSpan) return StartAsync(CancellationToken.None);
         return StartAsync(TimeSpan.FromTicks(Math.Max(0, (options.StartTimeout - Stopwatch.GetElapsedTime(start)).Ticks)), CancellationToken.None);
     }

@@ -36,7 +36,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
 
     private async Call<IDistributedSynchronizationHandle?> TryTakeAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var patience = new CancellationTokenSource(timeout, TimerThread.Shared);
+        using var timeoutSource = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock with a unique name is acquired immediately. It provides the lease, the retry after an unknown outcome, and the notification of a loss.
         LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
@@ -44,7 +44,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         try
         {
             using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, place.Loss.Ending);
-            isHeld = await WaitForTurnAsync(place, patience.Token, aborted.Token);
+            isHeld = await WaitForTurnAsync(place, timeoutSource.Token, aborted.Token);
             return isHeld ? new DEngineLockHandle(place) : null;
         }
         catch (OperationCanceledException)

@@ -11,7 +11,7 @@ namespace DEngine.DependencyInjection;
 internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elections) : IHealthCheck
 {
     /// <summary>The timeout of the check, because the client's own timeout may be infinite.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(6);
 
     public static ClientHealthCheck For(IServiceProvider provider) => new(provider.GetStore(), provider.GetService<Elections>());
 
@@ -24,11 +24,11 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
         if (elections?.Hung is { } hung) return LeaderRuns.ProblemOfHung(hung);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(CheckTimeout);
         try
         {
-            await client.CommitAsync(Txn.If(), ReadConsistency.Linearizable, patience.Token).ConfigureAwait(false);
+            await client.CommitAsync(Txn.If(), ReadConsistency.Linearizable, timeoutSource.Token).ConfigureAwait(false);
             return null;
         }
         catch (DEngineException error)
@@ -38,7 +38,7 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"The cluster did not complete a linearizable read within {Patience.TotalSeconds} s.";
+            return $"The cluster did not complete a linearizable read within {CheckTimeout.TotalSeconds} s.";
         }
     }
 }

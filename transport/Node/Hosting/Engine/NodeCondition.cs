@@ -102,11 +102,11 @@ internal sealed class NodeCondition(
     /// Describes the voters that are connected but unresponsive, or whose data directory is not recognized. Each sentence starts with a space. Returns an empty
     /// string if there are none.
     /// </summary>
-    public string DescribeVoters(EngineStatus status, TimeSpan patience)
+    public string DescribeVoters(EngineStatus status, TimeSpan silenceThreshold)
     {
         EngineMember[] voters = [.. status.Members.Where(member => member.IsVoter && isConnected(new NodeId(member.Id)))];
         EngineMember[] replaced = [.. voters.Where(voter => voter.Problem == EngineMember.Replaced)];
-        EngineMember[] silent = [.. voters.Except(replaced).Where(voter => voter.Problem == EngineMember.Unreachable || voter.LastHeard >= patience)];
+        EngineMember[] silent = [.. voters.Except(replaced).Where(voter => voter.Problem == EngineMember.Unreachable || voter.LastHeard >= silenceThreshold)];
         string directories = replaced.Length == 1 ? "directory" : "directories";
         return (silent.Length == 0 ? "" : $" This node gets no response from {Names(silent)}, which may be frozen, overloaded or partitioned.")
             + (replaced.Length == 0 ? "" : $" The cluster does not recognize the data {directories} of {Names(replaced)}: see docs/operating/recovery.md.");

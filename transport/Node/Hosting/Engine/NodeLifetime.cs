@@ -17,13 +17,13 @@ namespace DEngine.Engine;
 internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErrors fatal, ClusterBoard board, EngineStorage storage)
 {
     /// <summary>The stop timeout for each component that waits for nothing but itself.</summary>
-    private static readonly TimeSpan PartPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ComponentStopTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The stop timeout for the event loop, in addition to the time for transferring leadership. The loop's own timeouts are shorter, so only a hung loop
     /// exceeds it.
     /// </summary>
-    private static readonly TimeSpan LoopPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan LoopStopTimeout = TimeSpan.FromSeconds(15);
 
     private Task _dispatching = Task.CompletedTask;
     private bool _isStarted;
@@ -85,7 +85,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// Stops accepting connections. This is done before HTTP is drained, because a client whose connection is refused knows that it has sent nothing, whereas a
     /// client whose connection is closed does not.
     /// </summary>
-    public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, PartPatience);
+    public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, ComponentStopTimeout);
 
     private void LogStart(IReadOnlyList<string> notices)
     {
@@ -134,31 +134,31 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     {
         EngineLog.Stopping(context.Log, context.NodeId);
         Task servicesEnded = Tenures.Services.CloseAsync();
-        if (!stop.HasFailed) await EndAsync(() => servicesEnded, Tenures.Services.StopTimeout + PartPatience).ConfigureAwait(false);
+        if (!stop.HasFailed) await EndAsync(() => servicesEnded, Tenures.Services.StopTimeout + ComponentStopTimeout).ConfigureAwait(false);
 
         // End the watches first, because draining HTTP would wait for their streams.
         Watches?.Dispose();
         if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
-        await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(DrainHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
         board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
-        await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
+        await EndAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
-        if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
+        if (Archive is not null) await EndAsync(Archive.FlushAsync, ComponentStopTimeout).ConfigureAwait(false);
         if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await WaitForCheckpointAsync().ConfigureAwait(false);
-        await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
+        await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopStopTimeout).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
         storage.Machines.EndEvents();
-        await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
-        await EndAsync(() => Port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
-        await EndAsync(() => Network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
-        await EndAsync(Authentication.CloseAuditAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(CloseHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
+        await EndAsync(() => Port.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
+        await EndAsync(() => Network.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
+        await EndAsync(Authentication.CloseAuditAsync, ComponentStopTimeout).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
-        if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? PartPatience : TimeSpan.Zero)).ConfigureAwait(false) != closing)
+        if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? ComponentStopTimeout : TimeSpan.Zero)).ConfigureAwait(false) != closing)
             LogLeftBehind();
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
-        await EndAsync(() => Task.Run(context.Metrics.Dispose), PartPatience).ConfigureAwait(false);
+        await EndAsync(() => Task.Run(context.Metrics.Dispose), ComponentStopTimeout).ConfigureAwait(false);
         SafeLoggerFactory.Flush(context.Services.LoggerFactory);
     }
 
@@ -168,7 +168,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// </summary>
     private async Task WaitForCheckpointAsync()
     {
-        using var timeout = new CancellationTokenSource(PartPatience);
+        using var timeout = new CancellationTokenSource(ComponentStopTimeout);
         try
         {
             Task<bool> requested = Loop.CallAsync(static (node, _) => node.Machines!.RequestSnapshotBeforeStop());
@@ -208,11 +208,11 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// Runs one step of the shutdown with a timeout, and only logs a failure. A component that fails to stop must not keep the others open, and the directory
     /// locked.
     /// </summary>
-    private async Task EndAsync(Func<Task> end, TimeSpan patience)
+    private async Task EndAsync(Func<Task> end, TimeSpan timeout)
     {
         try
         {
-            await end().WaitAsync(patience).ConfigureAwait(false);
+            await end().WaitAsync(timeout).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Shutdown continues after any exception.
         catch (Exception error)

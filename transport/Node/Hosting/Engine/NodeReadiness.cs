@@ -7,10 +7,10 @@ internal sealed class NodeReadiness(
     NodeContext context, ClusterView view, StoreService service, NodeCondition condition, EngineObserver observer, SlowDiskLog slowDisk, StopState stop)
 {
     /// <summary>The time limit for a readiness check. Probes usually time out after one second.</summary>
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(600);
 
-    private static readonly TimeSpan StatusPatience = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The latest status request. Probes share it while it is pending, so that requests do not pile up in front of a hung event loop.</summary>
@@ -33,14 +33,14 @@ internal sealed class NodeReadiness(
     /// <summary>Whether the node is ready, apart from the application's state machines.</summary>
     public async Task<Readiness> GetStoreReadinessAsync(CancellationToken cancellationToken)
     {
-        Readiness readiness = await CheckReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
+        Readiness readiness = await CheckReadinessAsync(ProbeTimeout, cancellationToken).ConfigureAwait(false);
         if (readiness.IsReady || stop.IsStopping || view.Standing != EngineStatus.MemberStanding) return readiness;
         readiness = new Readiness(null, readiness.Reason + slowDisk.Describe(context.Clock.Now));
         try
         {
             if (_probedStatus is not { IsCompleted: false } asked) _probedStatus = asked = view.GetStatusAsync(CancellationToken.None);
-            EngineStatus status = await asked.WaitAsync(StatusPatience, cancellationToken).ConfigureAwait(false);
-            return new Readiness(null, readiness.Reason + condition.DescribeVoters(status, ProbePatience));
+            EngineStatus status = await asked.WaitAsync(StatusTimeout, cancellationToken).ConfigureAwait(false);
+            return new Readiness(null, readiness.Reason + condition.DescribeVoters(status, ProbeTimeout));
         }
         catch (Exception failure) when (failure is TimeoutException or NotReadyException)
         {
@@ -56,7 +56,7 @@ internal sealed class NodeReadiness(
         {
             while (true)
             {
-                Readiness readiness = await CheckReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
+                Readiness readiness = await CheckReadinessAsync(CatchUpTimeout, cancellationToken).ConfigureAwait(false);
                 if (readiness.IsReady) return readiness.Leader;
                 if (stop.IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;
@@ -70,13 +70,13 @@ internal sealed class NodeReadiness(
         }
     }
 
-    private async Task<Readiness> CheckReadinessAsync(TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<Readiness> CheckReadinessAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (stop.IsStopping) return new Readiness(null, NodeCondition.Stopped);
         if (condition.WhyNotReady is { } known) return new Readiness(null, known);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
             if (!context.Metrics.IsWitness) _ = await service.CatchUpAsync(limit.Token).ConfigureAwait(false);

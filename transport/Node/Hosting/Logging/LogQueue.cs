@@ -53,11 +53,11 @@ internal sealed partial class LogQueue
     }
 
     /// <summary>Waits until the messages queued so far have been written, or the timeout expires.</summary>
-    /// <param name="patience">The maximum time to wait.</param>
+    /// <param name="timeout">The maximum time to wait.</param>
     /// <param name="insists">If false, returns immediately while the logger has not yet written a message for which an earlier flush timed out.</param>
-    public void Flush(TimeSpan patience, bool insists)
+    public void Flush(TimeSpan timeout, bool insists)
     {
-        long until = Environment.TickCount64 + (long)patience.TotalMilliseconds;
+        long until = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
         lock (_gate)
         {
             if (Thread.CurrentThread == _writer || (!insists && _written < _overdue)) return;

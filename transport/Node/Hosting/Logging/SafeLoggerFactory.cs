@@ -15,15 +15,15 @@ internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
     /// How long a thread other than the node's own waits for its message to be written. A call that has returned has therefore logged its messages, unless the
     /// logger hangs.
     /// </summary>
-    private static readonly TimeSpan LinePatience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long to wait for messages after which the process may exit.</summary>
-    private static readonly TimeSpan LastLinePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FinalFlushTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Waits, for a limited time, until the messages queued so far have been written.</summary>
     public static void Flush(ILoggerFactory? loggers)
     {
-        if (loggers is not null) LogQueue.Of(loggers).Flush(LastLinePatience, insists: true);
+        if (loggers is not null) LogQueue.Of(loggers).Flush(FinalFlushTimeout, insists: true);
     }
 
     public ILogger CreateLogger(string categoryName) =>
@@ -68,8 +68,8 @@ internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
                 if (plain == text) logger.Log(logLevel, eventId, state, exception, formatter);
                 else logger.Log(logLevel, eventId, new PlainLogState(plain, state as IEnumerable<KeyValuePair<string, object?>> ?? []), exception, (_, _) => plain);
             });
-            if (logLevel == LogLevel.Critical) queue.Flush(LastLinePatience, insists: true);
-            else if (!NodeThread.IsCurrent) queue.Flush(LinePatience, insists: false);
+            if (logLevel == LogLevel.Critical) queue.Flush(FinalFlushTimeout, insists: true);
+            else if (!NodeThread.IsCurrent) queue.Flush(FlushTimeout, insists: false);
         }
     }
 }

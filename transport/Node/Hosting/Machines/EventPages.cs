@@ -57,7 +57,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
     }
 
     /// <summary>Waits for the next events. Returns false if the wait times out.</summary>
-    private async Task<bool> WaitAsync(Task nextEvents, TimeSpan patience, bool isCounted, CancellationToken cancellationToken)
+    private async Task<bool> WaitAsync(Task nextEvents, TimeSpan timeout, bool isCounted, CancellationToken cancellationToken)
     {
         try
         {
@@ -66,7 +66,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
 
             // A timeout does not throw, because it happens on every request of an idle reader.
             using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            over.CancelAfter(patience);
+            over.CancelAfter(timeout);
             await nextEvents.WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             return nextEvents.IsCompleted;

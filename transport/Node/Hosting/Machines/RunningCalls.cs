@@ -15,7 +15,7 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5), LookInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long cancelled work may take to end, and to release its files.</summary>
-    private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private readonly List<Running> _running = [];
@@ -60,7 +60,7 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     public async Task<T> WaitAsync<T>(Task<T> work, string consequence, CancellationToken cancellationToken)
     {
         await ((Task)work).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await ((Task)work).WaitAsync(CancelPatience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)work).WaitAsync(CancellationTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (work.IsCompleted) return await work.ConfigureAwait(false);
         string text =
             $"{(Blocked is { } call ? $"{call} has not returned" : "The canceled operation has not finished yet")}, and is left running. {consequence}";

@@ -31,15 +31,15 @@ internal sealed class MembershipAdmin(
 
     /// <param name="by">The administrator, or null if the application is the caller.</param>
     /// <param name="request">The requested change.</param>
-    /// <param name="patience">How long the request may wait for its turn.</param>
+    /// <param name="timeout">How long the request may wait for its turn.</param>
     /// <param name="errorOf">Creates another API's exception from the status and the message of a rejection that changed nothing.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the request.</param>
     public async Task<bool> ExecuteAsync(
-        Administrator? by, MemberOrder request, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
+        Administrator? by, MemberOrder request, TimeSpan timeout, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
         if (!request.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, request, patience, cancellationToken).ConfigureAwait(false);
+        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, request, timeout, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its leader services to stop. It runs the same application, so this node knows how long that can take.
         if (adminResponse.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
@@ -114,13 +114,13 @@ internal sealed class MembershipAdmin(
     private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
         loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), UpgradeOutcome.Of(node.Raft)), cancellationToken);
 
-    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder request, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         PendingOrder pending = await loop.AskAsync(
             by,
-            (running, now) => by is not null ? running.SubmitOrder(request, now + patience, AccessGate.MarkOf(by, running), by.HasCaughtUp)
-                : leaderServices.IsClosed && request == MemberOrder.StepDown(running.Id) ? running.StepDownBeforeStop(now + patience)
-                : running.SubmitOrder(request, now + patience),
+            (running, now) => by is not null ? running.SubmitOrder(request, now + timeout, AccessGate.MarkOf(by, running), by.HasCaughtUp)
+                : leaderServices.IsClosed && request == MemberOrder.StepDown(running.Id) ? running.StepDownBeforeStop(now + timeout)
+                : running.SubmitOrder(request, now + timeout),
             cancellationToken).ConfigureAwait(false);
         try
         {

@@ -26,7 +26,7 @@ namespace DEngine.Network.Access;
 internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<bool>> catchUp, AuditLog audit)
 {
     /// <summary>How long a check waits for a leader. It is shorter than the time after which a native client leaves an unresponsive node.</summary>
-    private static readonly TimeSpan CheckPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(2);
 
     private readonly AccessControl _control = loop.Access;
     private readonly PasswordAuthenticator _passwords = new(loop);
@@ -220,8 +220,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         // A witness never has users.
         if (loop.Counters[NodeNumber.Witness] != 0) return false;
-        using var patience = new CancellationTokenSource(CheckPatience, TimerThread.Shared);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using var timeoutSource = new CancellationTokenSource(CheckTimeout, TimerThread.Shared);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeoutSource.Token);
         try
         {
             return await catchUp(either.Token).ConfigureAwait(false);

@@ -46,7 +46,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     : PendingRequest<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedResponse, IRequestSubject, IUnappliedWrite
 {
     /// <summary>If the event loop has not responded to a cancellation within this time, it is hung, and the outcome is unknown.</summary>
-    private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _startedAt = service.Now;
 
@@ -126,7 +126,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
         // The loop may hang between its decision and the end of its pass.
         service.Responses.RequestThread();
-        TimerThread.Shared.Once(CancelPatience, static write => ((PendingWrite<T>)write!).GiveUp(), this);
+        TimerThread.Shared.Once(CancellationTimeout, static write => ((PendingWrite<T>)write!).GiveUp(), this);
     }
 
     /// <summary>Returns the index that this node must apply before the caller gets the reply, or 0 if the caller can have it immediately.</summary>

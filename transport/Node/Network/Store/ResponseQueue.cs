@@ -15,7 +15,7 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
 
     private const int StandInsMax = 16;
 
-    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PoolStallThreshold = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StandInIdleTime = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<IDecidedResponse> _responses = new();
@@ -76,7 +76,7 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
         }
     }
 
-    private void LookLater() => TimerThread.Shared.Once(PoolPatience, static queue => ((ResponseQueue)queue!).Look(), this);
+    private void LookLater() => TimerThread.Shared.Once(PoolStallThreshold, static queue => ((ResponseQueue)queue!).Look(), this);
 
     private void Look()
     {

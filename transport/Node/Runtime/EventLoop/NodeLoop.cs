@@ -36,7 +36,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// How long the thread pool may be blocked before that is reported. The loop keeps running without the pool, so nothing else would identify a blocked pool
     /// as the cause of delayed watches and connections.
     /// </summary>
-    private static readonly TimeSpan PoolPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PoolStallThreshold = TimeSpan.FromSeconds(3);
 
     private readonly NodeLoopOptions _options;
     private readonly MonotonicClock _clock;
@@ -241,7 +241,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         try
         {
             using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.CheckForHang(_clock.Now), null, LookInterval, LookInterval);
-            using PoolProbe pool = PoolProbe.ForStalls(PoolPatience, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
+            using PoolProbe pool = PoolProbe.ForStalls(PoolStallThreshold, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
             HeapMonitor? watch = _node.Machines is { Set.LocalMachines.Count: > 0 } machines ? new HeapMonitor(machines) : null;
             _stalls.Reset();

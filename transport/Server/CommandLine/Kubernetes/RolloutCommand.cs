@@ -16,7 +16,7 @@ internal sealed class RolloutCommand(Terminal terminal)
     private const string BootstrapVariable = "DENGINE__CLUSTER__BOOTSTRAP";
     private const int MetricsBytesMax = 8 << 20;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), NodePatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), NodeTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Argument<string> _set = new("STATEFULSET")
     {
@@ -53,7 +53,7 @@ internal sealed class RolloutCommand(Terminal terminal)
         using KubernetesApi? api = KubernetesApi.CreateInCluster(terminal.Variable);
         if (api is null)
             return terminal.Fail(ExitCode.UsageError, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
-        using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
+        using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodeTimeout, MaxResponseContentBufferSize = MetricsBytesMax };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? said = null; !cancellationToken.IsCancellationRequested;)
         {

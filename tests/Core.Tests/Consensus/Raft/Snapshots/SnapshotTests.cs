@@ -11,7 +11,7 @@ namespace DEngine.Core.Tests.Raft.Snapshots;
 
 public sealed class SnapshotTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromMilliseconds(300);
 
     [Fact]
     public void A_follower_that_needs_what_was_compacted_gets_a_snapshot_and_then_entries()
@@ -337,7 +337,7 @@ public sealed class SnapshotTests
     /// <summary>Sends heartbeats until everything that was lost has been requested again.</summary>
     private static void Settle(Cluster cluster)
     {
-        for (TimeSpan passed = default; passed < Patience * 3; passed += cluster.Options.HeartbeatInterval)
+        for (TimeSpan passed = default; passed < SilenceTimeout * 3; passed += cluster.Options.HeartbeatInterval)
         {
             cluster.Run();
             cluster.Beat(1);

@@ -22,7 +22,7 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>The number of backup intervals by which the archive must lag to count as late. The threshold is at least a minute.</summary>
     private const int LateIntervals = 6;
 
-    private static readonly TimeSpan FlushPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FlushPause = TimeSpan.FromMilliseconds(10);
 
     private readonly uint _node;
@@ -107,12 +107,12 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>Gives a node that is about to stop a moment to archive what it has applied, unless another node leads.</summary>
     public async Task FlushAsync()
     {
-        using var patience = new CancellationTokenSource(FlushPatience);
+        using var timeoutSource = new CancellationTokenSource(FlushTimeout);
         (long applied, long failures) = (_loop!.Counters[NodeNumber.AppliedIndex], _loop.Counters[NodeNumber.BackupFailures]);
         try
         {
-            while (await _loop.CallAsync(Hurry, patience.Token).ConfigureAwait(false))
-                await Task.Delay(FlushPause, patience.Token).ConfigureAwait(false);
+            while (await _loop.CallAsync(Hurry, timeoutSource.Token).ConfigureAwait(false))
+                await Task.Delay(FlushPause, timeoutSource.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
         {

@@ -8,7 +8,7 @@ namespace DEngine.Archive;
 internal static class RequestedBackup
 {
     /// <summary>How long to wait for the node to learn where the backup belongs in the archive, while no job that could find out is in progress.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     public static async Task<(long Revision, string History)> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
     {
@@ -30,7 +30,7 @@ internal static class RequestedBackup
             if (job is not null) return job;
             if (archive.ListingFailure is { } failure) throw Failed(archive, failure);
             since = isBusy ? now : since ?? now;
-            if (now - since > Patience)
+            if (now - since > WaitTimeout)
                 throw new NotReadyException(
                     "This node cannot write a backup, because the leader has not told it how much of the log is already archived. "
                     + "Send the request to the leader, and check that the leader has backup.to set.");

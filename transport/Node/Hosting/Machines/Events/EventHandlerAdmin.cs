@@ -9,12 +9,12 @@ namespace DEngine.Events;
 internal sealed class EventHandlerAdmin(NodeContext context, ServiceAdmin admin)
 {
     /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>
-    private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<bool> SkipEventAsync(Administrator? by, string name, string handler, EventPosition position, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        for (TimeSpan until = context.Clock.Now + ProgressPatience; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        for (TimeSpan until = context.Clock.Now + ProgressTimeout; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
             EventLog events = (await admin.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events;
             HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(

@@ -9,9 +9,9 @@ namespace DEngine.Store;
 /// check says nothing about the node.
 /// </summary>
 /// <param name="interval">The interval between probes while they succeed.</param>
-/// <param name="patience">How long the node may go unconfirmed before it counts as behind.</param>
+/// <param name="lagThreshold">How long the node may go unconfirmed before it counts as behind.</param>
 /// <param name="ask">Submits a read.</param>
-internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadReceiver, PostResult> ask) : IReadReceiver
+internal sealed class LagProbe(TimeSpan interval, TimeSpan lagThreshold, Func<IReadReceiver, PostResult> ask) : IReadReceiver
 {
     private volatile ProbeState _state = ProbeState.Confirmed;
     private TimeSpan _lookedAt;
@@ -26,12 +26,12 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
         Rejected,
     }
 
-    public TimeSpan Patience => patience;
+    public TimeSpan LagThreshold => lagThreshold;
 
     /// <summary>Whether the node was behind at the last check. Thread-safe.</summary>
     public bool IsBehind => HasBeenBehindSince(TimeSpan.MinValue);
 
-    /// <summary>Returns whether the node is behind, and a whole <see cref="Patience"/> period has passed since <paramref name="time"/>. Thread-safe.</summary>
+    /// <summary>Returns whether the node is behind, and a whole <see cref="LagThreshold"/> period has passed since <paramref name="time"/>. Thread-safe.</summary>
     public bool HasBeenBehindSince(TimeSpan time) => Volatile.Read(ref _behindSinceTicks) > time.Ticks;
 
     /// <summary>
@@ -43,8 +43,8 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
     {
         (ProbeState state, TimeSpan passed) = (_state, now - _lookedAt);
         _lookedAt = now;
-        _unconfirmed = state == ProbeState.Confirmed || passed > patience ? TimeSpan.Zero : _unconfirmed + (passed < interval ? passed : interval);
-        Volatile.Write(ref _behindSinceTicks, _unconfirmed > patience ? (now - patience).Ticks : long.MinValue);
+        _unconfirmed = state == ProbeState.Confirmed || passed > lagThreshold ? TimeSpan.Zero : _unconfirmed + (passed < interval ? passed : interval);
+        Volatile.Write(ref _behindSinceTicks, _unconfirmed > lagThreshold ? (now - lagThreshold).Ticks : long.MinValue);
         if (state == ProbeState.Awaited || (state == ProbeState.Confirmed && now < _nextQuestionAt)) return null;
         (_state, _nextQuestionAt) = (ProbeState.Awaited, now + interval);
         PostResult posted = ask(this);

@@ -13,7 +13,7 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
     private const int Steps = 1000;
 
     /// <summary>How long interrupted work may take to end. A read from an unresponsive archive never ends.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Terminal _terminal;
     private readonly StopSignal _signal = new();
@@ -80,7 +80,7 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
     {
         try
         {
-            if (Task.WaitAny(work, _signal.Arrived) != 0 && Task.WaitAny([work], Patience) != 0) throw new OperationCanceledException();
+            if (Task.WaitAny(work, _signal.Arrived) != 0 && Task.WaitAny([work], CancellationTimeout) != 0) throw new OperationCanceledException();
             return work.GetAwaiter().GetResult();
         }
         catch (Exception rejection) when (rejection is RestorePointException or InvalidDataException)

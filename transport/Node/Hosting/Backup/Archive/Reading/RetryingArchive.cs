@@ -31,7 +31,7 @@ internal sealed class RetryingArchive(IArchive archive, Action<string>? warn, Ca
     public string Location => archive.Location;
 
     /// <summary>How long one call is retried before it fails.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan RetryTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     public IEnumerable<ArchiveItem> List(string prefix) => Outlast(() => archive.List(prefix).ToList());
 
@@ -64,13 +64,13 @@ internal sealed class RetryingArchive(IArchive archive, Action<string>? warn, Ca
     {
         cancellationToken.ThrowIfCancellationRequested();
         TimeSpan waited = Stopwatch.GetElapsedTime(began);
-        if (waited >= Patience)
+        if (waited >= RetryTimeout)
             throw new IOException($"The archive {Location} has been unavailable for {waited.TotalMinutes:0} minutes. {failure.Message}", failure);
 
         // Many threads may be waiting concurrently, so only one of them reports the warning.
         long nowMs = Environment.TickCount64, warnAtMs = Volatile.Read(ref _warnAtMs);
         if (nowMs >= warnAtMs && Interlocked.CompareExchange(ref _warnAtMs, nowMs + WarningIntervalMs, warnAtMs) == warnAtMs)
-            warn?.Invoke($"waiting up to {Math.Ceiling((Patience - waited).TotalMinutes)} more minutes for the archive {Location}: {failure.Message}");
+            warn?.Invoke($"waiting up to {Math.Ceiling((RetryTimeout - waited).TotalMinutes)} more minutes for the archive {Location}: {failure.Message}");
 
         // The pauses get longer as the outage continues.
         Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, PauseMin.Ticks, PauseMax.Ticks)), cancellationToken).GetAwaiter().GetResult();
