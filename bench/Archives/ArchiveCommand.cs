@@ -61,13 +61,13 @@ internal sealed record ArchiveCommand(string Program)
         using Process restore = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
         try
         {
-            string said = await restore.StandardOutput.ReadToEndAsync(cancellationToken);
+            string output = await restore.StandardOutput.ReadToEndAsync(cancellationToken);
             await restore.WaitForExitAsync(cancellationToken);
             double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
             (int listings, int downloads) = server.TakeCounts();
-            return said.Contains($" {Math.Min(FastLeader.Keys, Math.Ceiling(span.TotalSeconds))} keys", StringComparison.Ordinal)
+            return output.Contains($" {Math.Min(FastLeader.Keys, Math.Ceiling(span.TotalSeconds))} keys", StringComparison.Ordinal)
                 ? new Restore(span, server.Files.Count, server.Files.Bytes, listings + downloads, seconds)
-                : throw new IOException($"{program} did not restore the keys. {said}");
+                : throw new IOException($"{program} did not restore the keys. {output}");
         }
         finally
         {

@@ -45,9 +45,9 @@ internal static class ProfileCommand
         ];
         using Process trace = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true, RedirectStandardInput = true })!;
         using CancellationTokenRegistration interrupt = cancellationToken.Register(() => trace.Kill(entireProcessTree: true));
-        string said = await trace.StandardOutput.ReadToEndAsync(CancellationToken.None);
+        string output = await trace.StandardOutput.ReadToEndAsync(CancellationToken.None);
         await trace.WaitForExitAsync(CancellationToken.None);
         cancellationToken.ThrowIfCancellationRequested();
-        if (trace.ExitCode != 0) throw new IOException($"dotnet-trace exited with code {trace.ExitCode}: {said}");
+        if (trace.ExitCode != 0) throw new IOException($"dotnet-trace exited with code {trace.ExitCode}: {output}");
     }
 }

@@ -48,7 +48,7 @@ public sealed partial class Node
     public void Tick(TimeSpan now)
     {
         _now = now;
-        TellResources(now);
+        ReportResources(now);
         _raft.Tick(now);
         Times.SetClock(_raft.ClusterTime, now);
         bool mayPropose = _condition.MayPropose && !_freeSpace.IsUnwritable(now);
@@ -184,7 +184,7 @@ public sealed partial class Node
         _freeSpace.Tick(now);
         _installs?.Tick(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
-        TellResources(now);
+        ReportResources(now);
         Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
         if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         SettledIndex = AppliedIndex;
@@ -221,7 +221,7 @@ public sealed partial class Node
         _saves.Tick(now);
     }
 
-    private void TellResources(TimeSpan now) => _raft.OnResources(
+    private void ReportResources(TimeSpan now) => _raft.OnResources(
         new NodeResources
         {
             IsStorageFull = _freeSpace.IsLogFull,

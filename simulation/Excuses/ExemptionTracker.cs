@@ -45,7 +45,7 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// <param name="isQuorum">Returns whether the voters that satisfy a predicate form a quorum.</param>
     public bool ExcusesQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Exemption.LossNotHeardOf, isQuorum(voter =>
         world.Checker.DiskOf((int)voter.Id.Value - 1) is var disk
-        && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenTold(leader, voter.Id)))));
+        && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenNotified(leader, voter.Id)))));
 
     /// <summary>
     /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
@@ -56,9 +56,9 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the
     /// membership, even those of a node that runs on another cluster's directory.
     /// </summary>
-    public bool ExcusesBlame(MembershipEvent told) => Take(
+    public bool ExcusesBlame(MembershipEvent reported) => Take(
         Exemption.BlamedByOtherCluster,
-        told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
+        reported is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
 
     /// <summary>
     /// Returns true if a node may keep <paramref name="surplus"/> more snapshots than configured. A process may end before it has removed one snapshot, and a

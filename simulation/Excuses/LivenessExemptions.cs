@@ -34,7 +34,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
                 voter => left.Any(node => node.Id == voter && node.Node!.Raft.Counts && LastOf(node) <= LastOf(server)));
 
             return left.Any(node => node.LacksData && servers.All(server => LastOf(server) < LastOf(node))) && !servers.Any(CanWin)
-                && servers.Any(server => server.SaysWitnessIsAhead);
+                && servers.Any(server => server.ReportsWitnessAhead);
         }
     }
 

@@ -20,13 +20,13 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {
     private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryIncarnation> _incarnations = [];
-    private readonly List<DirectoryIncarnation>[,] _heard = new List<DirectoryIncarnation>[nodeCount, nodeCount];
-    private readonly int[,] _told = new int[nodeCount, nodeCount];
+    private readonly List<DirectoryIncarnation>[,] _seen = new List<DirectoryIncarnation>[nodeCount, nodeCount];
+    private readonly int[,] _notifiedLosses = new int[nodeCount, nodeCount];
 
     /// <summary>
     /// For each node, the number of configurations that existed when it was last notified that it is not a member, or 0 if it has not been notified.
     /// </summary>
-    private readonly int[] _toldOff = new int[nodeCount];
+    private readonly int[] _excludedAtConfiguration = new int[nodeCount];
     private readonly HashSet<(int Listener, NodeId Speaker, long Term, MessageKind Kind)> _taken = [];
     private readonly MessageDecoder _decoder = new();
 
@@ -39,11 +39,11 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         for (int speaker = 0; speaker < nodeCount; speaker++)
         {
-            _heard[position, speaker]?.Clear();
-            _told[position, speaker] = 0;
+            _seen[position, speaker]?.Clear();
+            _notifiedLosses[position, speaker] = 0;
         }
 
-        _toldOff[position] = 0;
+        _excludedAtConfiguration[position] = 0;
         var directoryIncarnation = new DirectoryIncarnation(truth.Identity, incarnation, truth.Past)
         {
             IsStaleCopy = truth.IsStaleCopy,
@@ -63,15 +63,15 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         int listener = node.Position;
         if (frame.Sender.Incarnation is not { } directoryIncarnation) return null;
-        List<DirectoryIncarnation> heard = _heard[listener, speaker] ??= [];
-        if (heard.Count == 0 || heard[^1] != directoryIncarnation) heard.Add(directoryIncarnation);
+        List<DirectoryIncarnation> seen = _seen[listener, speaker] ??= [];
+        if (seen.Count == 0 || seen[^1] != directoryIncarnation) seen.Add(directoryIncarnation);
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
-        string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, directoryIncarnation, kind);
-        if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], directoryIncarnation.Losses);
+        string? reason = FindReason(node, seen, new NodeId((uint)speaker + 1), frame.Sender.Stamp, directoryIncarnation, kind);
+        if (reason is not null || ReportsLoss(kind, frame.Bytes)) _notifiedLosses[listener, speaker] = Math.Max(_notifiedLosses[listener, speaker], directoryIncarnation.Losses);
 
         // A notice from a node whose messages do not count is ignored, even if it is true.
-        if (reason is null && kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes)))
-            _toldOff[listener] = checker.MembershipCount;
+        if (reason is null && kind == MessageKind.IdentityNotice && IsInvalidatedBy(node, (IdentityNotice)Read(frame.Bytes)))
+            _excludedAtConfiguration[listener] = checker.MembershipCount;
         return reason;
     }
 
@@ -110,7 +110,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     public void OnServed(SimulatedNode node)
     {
         if (node.HasForeignDirectory) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
-        if (_toldOff[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayMean(node.Id, node.Identity, count - 1)))
+        if (_excludedAtConfiguration[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayMean(node.Id, node.Identity, count - 1)))
         {
             throw new ViolationException(
                 $"IDN {node.Id} serves more than an eventual read, although it has been notified that its directory is not the member's");
@@ -118,8 +118,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     }
 
     /// <summary>Returns true if <paramref name="listener"/> has been notified that <paramref name="loser"/> has lost data that it once held.</summary>
-    public bool HasBeenTold(NodeId listener, NodeId loser) =>
-        _told[(int)listener.Value - 1, (int)loser.Value - 1] >= checker.DiskOf((int)loser.Value - 1).Losses;
+    public bool HasBeenNotified(NodeId listener, NodeId loser) =>
+        _notifiedLosses[(int)listener.Value - 1, (int)loser.Value - 1] >= checker.DiskOf((int)loser.Value - 1).Losses;
 
     /// <summary>
     /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="directoryIncarnation"/> or in any later
@@ -129,13 +129,13 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         named is { } member && member.Identity == directoryIncarnation.Directory && _incarnations.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
         && !directoryIncarnation.Continues(known);
 
-    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> heard, NodeId speaker, in DirectoryStamp said, DirectoryIncarnation directoryIncarnation, MessageKind kind)
+    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> seen, NodeId speaker, in DirectoryStamp stamp, DirectoryIncarnation directoryIncarnation, MessageKind kind)
     {
         Membership members = node.Node!.Raft.Membership;
 
         // A new directory does not claim to belong to any history, wherever it comes from.
-        if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
-        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasHeardLater(heard, directoryIncarnation))) return "runs on a stale copy of its directory";
+        if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !stamp.History.IsNone ? "belongs to another history" : null;
+        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation))) return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
         bool isOther = IsResponse(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != directoryIncarnation.Directory
@@ -143,8 +143,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         return isOther ? "runs on a directory other than the one that the members know" : null;
     }
 
-    private static bool HasHeardLater(List<DirectoryIncarnation> heard, DirectoryIncarnation directoryIncarnation) =>
-        heard.Exists(other => other.Directory == directoryIncarnation.Directory && !directoryIncarnation.Continues(other));
+    private static bool HasSeenLaterIncarnation(List<DirectoryIncarnation> seen, DirectoryIncarnation directoryIncarnation) =>
+        seen.Exists(other => other.Directory == directoryIncarnation.Directory && !directoryIncarnation.Continues(other));
 
     private static bool IsResponse(MessageKind kind) =>
         kind is MessageKind.VoteResponse or MessageKind.PreVoteResponse or MessageKind.AppendAccepted or MessageKind.AppendRejected
@@ -154,7 +154,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// Returns true if a notice is accurate and invalidates the node's directory: a later incarnation of it is known, or the members know the node by another
     /// directory. A delayed notice may be out of date.
     /// </summary>
-    private bool IsToldOff(SimulatedNode node, in IdentityNotice notice)
+    private bool IsInvalidatedBy(SimulatedNode node, in IdentityNotice notice)
     {
         NodeIdentity known = notice.Known;
         if (known != node.Identity) return !known.IsNone && !IsKnown(node.Id, node.Identity) && IsKnown(node.Id, known);
@@ -172,7 +172,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         return false;
     }
 
-    private bool TellsLoss(MessageKind kind, byte[] frame) =>
+    private bool ReportsLoss(MessageKind kind, byte[] frame) =>
         kind == MessageKind.RecoveryNotice && (RecoveryNotice)Read(frame) is { Step: RecoveryStep.Request };
 
     private object Read(byte[] frame)

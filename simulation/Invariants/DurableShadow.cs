@@ -34,7 +34,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public bool IsIncomplete { get; private set; }
 
     /// <summary>Whether the disk still records that the node is recovering.</summary>
-    public bool SaysRecovering { get; private set; }
+    public bool IsMarkedRecovering { get; private set; }
 
     /// <summary>Whether the node continues in this incarnation although data may be lost.</summary>
     public bool IsLossAccepted { get; set; }
@@ -119,7 +119,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         _hasStarted = other._hasStarted;
         HardState = other.HardState;
         IsIncomplete = other.IsIncomplete;
-        SaysRecovering = other.SaysRecovering;
+        IsMarkedRecovering = other.IsMarkedRecovering;
         IsLossAccepted = other.IsLossAccepted;
     }
 
@@ -134,7 +134,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         (_snapshot, _vouchedIndex, _contradicted) = (default, 0, default);
         HardState = default;
         IsIncomplete = false;
-        SaysRecovering = false;
+        IsMarkedRecovering = false;
         IsLossAccepted = false;
     }
 
@@ -202,7 +202,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
             }
 
             HardState = next.HardState ?? HardState;
-            if (next.EndsRecovery) SaysRecovering = false;
+            if (next.EndsRecovery) IsMarkedRecovering = false;
         }
 
         if (_contradicted != LogPosition.Origin) OnSnapshot(_contradicted, isOwn: false);
@@ -249,19 +249,19 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {
             CheckLog(node, recovery);
-            if (SaysRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) CheckEntriesRegained(node, recovery);
+            if (IsMarkedRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) CheckEntriesRegained(node, recovery);
             else if (_hasStarted) CheckOrder(node, recovery);
             IsIncomplete = false;
-            SaysRecovering = false;
+            IsMarkedRecovering = false;
             _owed.Clear();
         }
         else
         {
             Losses++;
             _lost.UnionWith(Log);
-            if (!SaysRecovering) _owed.UnionWith(_log.Where(position => position.Index < ReplacedFrom()));
+            if (!IsMarkedRecovering) _owed.UnionWith(_log.Where(position => position.Index < ReplacedFrom()));
             IsIncomplete = true;
-            SaysRecovering = true;
+            IsMarkedRecovering = true;
         }
 
         // Whatever a disk holds at its node's first startup was supplied to it, so the write order is checked only from the second startup.

@@ -31,9 +31,9 @@ internal sealed class LevelChecker(SafetyChecker checker)
     /// </summary>
     public static void CheckBackup(ReadOnlySpan<byte> file, in Entry last)
     {
-        FeatureLevel said = SnapshotFormat.LevelIn(file);
-        if (said < last.Stamp.Level && last.Stamp.Level > FeatureLevel.First)
-            throw new ViolationException($"LVL a backup declares level {said}, but holds {last.Position} of level {last.Stamp.Level}");
+        FeatureLevel reported = SnapshotFormat.LevelIn(file);
+        if (reported < last.Stamp.Level && last.Stamp.Level > FeatureLevel.First)
+            throw new ViolationException($"LVL a backup declares level {reported}, but holds {last.Position} of level {last.Stamp.Level}");
     }
 
     public bool IsReported(SimulatedNode node) => _reported.Contains(node.Id);

@@ -40,7 +40,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     public void CheckClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isCorrupted, PastCorruption corruptionKind)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
-        bool isDue = checker.DiskOf(position).SaysRecovering;
+        bool isDue = checker.DiskOf(position).IsMarkedRecovering;
 
         // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
         // record.

@@ -38,12 +38,12 @@ internal sealed class ReplacementChecker(SafetyChecker checker)
         if (step.Stage != ReplacementStage.Done && step.Reason != ReplacementReason.NotReplaced) return;
 
         Membership members = raft.MembershipAt(raft.CommitIndex);
-        string said = $"RPL {leader.Id} reports for {node.Id}: {(step.Stage == ReplacementStage.Done ? "replaced" : "nothing to replace")}";
-        if (members.Find(node.Id) is not { Role: MembershipRole.Voter } member) throw new ViolationException($"{said}; the members are {members}");
-        if (!directories.Contains(member.Identity)) throw new ViolationException($"{said}; the members know it by a directory that it does not run on");
+        string prefix = $"RPL {leader.Id} reports for {node.Id}: {(step.Stage == ReplacementStage.Done ? "replaced" : "nothing to replace")}";
+        if (members.Find(node.Id) is not { Role: MembershipRole.Voter } member) throw new ViolationException($"{prefix}; the members are {members}");
+        if (!directories.Contains(member.Identity)) throw new ViolationException($"{prefix}; the members know it by a directory that it does not run on");
         if (step.Stage != ReplacementStage.Done || checker.MembershipIn(raft.Log) is not { Position.Index: > 0 and var index } known) return;
         DurableShadow disk = checker.DiskOf(node.Position);
         if (index <= checker.CommittedCount && !disk.Holds(known.Position) && !disk.HasLost(known.Position))
-            throw new ViolationException($"{said}; its disk holds {disk.LastIndex} entries, but not {known.Position}, which records that");
+            throw new ViolationException($"{prefix}; its disk holds {disk.LastIndex} entries, but not {known.Position}, which records that");
     }
 }

@@ -39,7 +39,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     private List<LogPosition> Committed => branches.Current.Positions;
 
     /// <summary>Returns whether the first node has been notified that the second one has lost what its disk held.</summary>
-    public Func<NodeId, NodeId, bool>? HasBeenTold { get; set; }
+    public Func<NodeId, NodeId, bool>? HasBeenNotified { get; set; }
 
     /// <summary>Returns whether a node's disk has been empty for so long that a leader which hears from the node must know.</summary>
     public Func<NodeId, bool>? HasLongBeenEmpty { get; set; }
@@ -400,7 +400,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         foreach (NodeId voter in next.Voters)
         {
             bool isNews = !node.Raft.MembershipAt(entry.Index - 1).IsVoter(voter);
-            if (isNews && HasLongBeenEmpty!(voter) && HasBeenTold!(node.Id, voter))
+            if (isNews && HasLongBeenEmpty!(voter) && HasBeenNotified!(node.Id, voter))
                 throw new ViolationException($"CFG {node.Id} makes {voter} a voter, although it knows that the node's disk is empty");
         }
 

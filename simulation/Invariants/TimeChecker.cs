@@ -24,10 +24,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private readonly Dictionary<LogPosition, Written> _entries = [];
     private readonly Dictionary<(long Index, TimeSpan Stamp), TimeSpan> _commandTimes = [];
     private readonly Dictionary<long, LeadershipTerm> _reigns = [];
-    private readonly Heard[] _heard = new Heard[plan.NodeCount];
+    private readonly ReceivedHeartbeat[] _heartbeats = new ReceivedHeartbeat[plan.NodeCount];
 
     /// <summary>For each election term and candidate, the earliest of the last heartbeats that the candidate's voters had received.</summary>
-    private readonly Dictionary<(long Term, NodeId Candidate), Heard> _votes = [];
+    private readonly Dictionary<(long Term, NodeId Candidate), ReceivedHeartbeat> _votes = [];
 
     /// <summary>Returns the true time at which a leader appended a command, or null if that was not in this run.</summary>
     public TimeSpan? TrueTimeOf(long index, TimeSpan stamp) => _commandTimes.TryGetValue((index, stamp), out TimeSpan at) ? at : null;
@@ -42,7 +42,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
         // A node tracks the time only of the leader whose entry is the last in its log, and does not recover an earlier leader's time if that entry is
         // truncated.
-        if (_heard[node.Position].Term != raft.Log.Last.Term) _heard[node.Position] = default;
+        if (_heartbeats[node.Position].Term != raft.Log.Last.Term) _heartbeats[node.Position] = default;
     }
 
     private void CheckLeadershipTerm(SimulatedNode node, RaftNode raft, TimeSpan at)
@@ -65,19 +65,19 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
         if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
         if (_reigns.TryGetValue(heartbeat.Term, out LeadershipTerm? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
-            _heard[node.Position] = new Heard(node.IncarnationNumber, heartbeat.Term, sentAt);
+            _heartbeats[node.Position] = new ReceivedHeartbeat(node.IncarnationNumber, heartbeat.Term, sentAt);
     }
 
     /// <summary>Records a vote that a node sends.</summary>
     public void OnVote(SimulatedNode voter, NodeId candidate, in VoteResponse vote)
     {
         if (!vote.Granted) return;
-        Heard heard = HeardBy(voter, voter.Node!.Raft.Log.Last.Term);
-        if (_votes.TryGetValue((vote.Term, candidate), out Heard other)) heard = other.Term != heard.Term ? default : other.SentAt < heard.SentAt ? other : heard;
-        _votes[(vote.Term, candidate)] = heard;
+        ReceivedHeartbeat lastHeartbeat = LastHeartbeatOf(voter, voter.Node!.Raft.Log.Last.Term);
+        if (_votes.TryGetValue((vote.Term, candidate), out ReceivedHeartbeat other)) lastHeartbeat = other.Term != lastHeartbeat.Term ? default : other.SentAt < lastHeartbeat.SentAt ? other : lastHeartbeat;
+        _votes[(vote.Term, candidate)] = lastHeartbeat;
     }
 
-    private Heard HeardBy(SimulatedNode node, long term) => _heard[node.Position] is var heard && heard.IncarnationNumber == node.IncarnationNumber && heard.Term == term ? heard : default;
+    private ReceivedHeartbeat LastHeartbeatOf(SimulatedNode node, long term) => _heartbeats[node.Position] is var lastHeartbeat && lastHeartbeat.IncarnationNumber == node.IncarnationNumber && lastHeartbeat.Term == term ? lastHeartbeat : default;
 
     private void CheckEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
     {
@@ -102,11 +102,11 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private void CheckLoss(SimulatedNode leader, in Entry first, long previousTerm)
     {
-        Heard own = HeardBy(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
-        Heard heard = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
-        if (heard.Term == 0) return;
+        ReceivedHeartbeat own = LastHeartbeatOf(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
+        ReceivedHeartbeat lastHeartbeat = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
+        if (lastHeartbeat.Term == 0) return;
         LeadershipTerm before = _reigns[previousTerm];
-        TimeSpan lost = before.FirstStamp + ((heard.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
+        TimeSpan lost = before.FirstStamp + ((lastHeartbeat.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
         if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && !world.HasClockFault)
         {
             throw new ViolationException(
@@ -146,7 +146,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private readonly record struct Written(double LeadMs, RecordedDate? Date);
 
     /// <summary>The last heartbeat that a node received in one incarnation, and the true time at which its round began.</summary>
-    private readonly record struct Heard(int IncarnationNumber, long Term, TimeSpan SentAt);
+    private readonly record struct ReceivedHeartbeat(int IncarnationNumber, long Term, TimeSpan SentAt);
 
     private sealed record LeadershipTerm((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)
     {

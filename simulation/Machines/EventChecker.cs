@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Machines;
 internal sealed class EventChecker(NodeId node)
 {
     private readonly List<StateMachineEvent> _expected = [];
-    private readonly List<StateMachineEvent> _told = [];
+    private readonly List<StateMachineEvent> _delivered = [];
     private bool _isSuspended;
 
     /// <summary>Ignores the events up to the next publish, because the model cannot predict those of a state that is known to be wrong.</summary>
@@ -16,26 +16,26 @@ internal sealed class EventChecker(NodeId node)
 
     public void Expect(IEnumerable<StateMachineEvent> events) => _expected.AddRange(events);
 
-    public void OnDelivered(StateMachineEvent emitted) => _told.Add(emitted);
+    public void OnDelivered(StateMachineEvent emitted) => _delivered.Add(emitted);
 
     /// <summary>Forgets the pending events. When a node's state is replaced, the events that it held back are never delivered.</summary>
     public void Clear()
     {
         _expected.Clear();
-        _told.Clear();
+        _delivered.Clear();
         _isSuspended = false;
     }
 
     /// <summary>Compares the events after the node has published all commands that it has applied, and has therefore delivered their events.</summary>
     public void OnPublished()
     {
-        for (int i = 0; !_isSuspended && i < Math.Max(_expected.Count, _told.Count); i++)
+        for (int i = 0; !_isSuspended && i < Math.Max(_expected.Count, _delivered.Count); i++)
         {
-            StateMachineEvent? expected = _expected.ElementAtOrDefault(i), told = _told.ElementAtOrDefault(i);
-            if (expected is null || told is null || expected.Index != told.Index || !expected.Data.Span.SequenceEqual(told.Data.Span))
+            StateMachineEvent? expected = _expected.ElementAtOrDefault(i), delivered = _delivered.ElementAtOrDefault(i);
+            if (expected is null || delivered is null || expected.Index != delivered.Index || !expected.Data.Span.SequenceEqual(delivered.Data.Span))
             {
                 throw new ViolationException(
-                    $"OWN replicas diverged: {node} emitted {Show(told)}, but a replica that was never restored from a snapshot emitted {Show(expected)}");
+                    $"OWN replicas diverged: {node} emitted {Show(delivered)}, but a replica that was never restored from a snapshot emitted {Show(expected)}");
             }
         }
 

@@ -32,7 +32,7 @@ internal sealed class MachineClock
     }
 
     /// <summary>Returns a context that a replica was given, advanced by the time that has been skipped since. No later entry has an earlier time.</summary>
-    public ApplyContext After(in ApplyContext told) => Later(told, SkippedBefore(told.Index + 1) - SkippedBefore(told.Index));
+    public ApplyContext After(in ApplyContext original) => Later(original, SkippedBefore(original.Index + 1) - SkippedBefore(original.Index));
 
     public TimeSpan SkippedBefore(long index) => _skips[^1].AfterIndex < index ? _skips[^1].Total : _skips.FindLast(skip => skip.AfterIndex < index).Total;
 

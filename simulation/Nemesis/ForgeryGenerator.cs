@@ -26,8 +26,8 @@ internal sealed class ForgeryGenerator(RunPlan plan, SimulatedWorld world)
         if (random.Chance(0.3)) _liar = world.LeaderOr(_liar);
         for (int tries = 12; tries > 0; tries--)
         {
-            int hearer = random.Chance(0.4) ? world.LeaderOr(0) : (int)random.Next(plan.NodeCount);
-            var step = new ForgeStep(hearer, _liar, (Forgery)random.Next(Kinds), random.Chance(0.7) ? 1 : random.Between(1, 1000));
+            int receiver = random.Chance(0.4) ? world.LeaderOr(0) : (int)random.Next(plan.NodeCount);
+            var step = new ForgeStep(receiver, _liar, (Forgery)random.Next(Kinds), random.Chance(0.7) ? 1 : random.Between(1, 1000));
             if (!world.CanForge(step)) continue;
             world.Perform(step);
             return;

@@ -81,7 +81,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
         if (after.Copy is not { } copy) return;
         bool mayBeFilled = copy.Standing is VoteCopy.MayBeFilled or VoteCopy.MayBeFilledInMemory;
         bool isTrue = copy.Vote == found.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)
-            && (!copy.SaysWhole || report.Recovery == RecoveryReason.None) && (report.Recovery != RecoveryReason.None || copy.SaysWhole)
+            && (!copy.IsMarkedIntact || report.Recovery == RecoveryReason.None) && (report.Recovery != RecoveryReason.None || copy.IsMarkedIntact)
             && (after.Log is not [.., var last] || copy.Reach <= last.Address + last.Length);
         if (!isTrue) throw Wrong($"starts with {found.HardState}, recovery {report.Recovery}, but leaves a vote copy that contains {copy}");
     }

@@ -18,7 +18,7 @@ internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Rea
 
     private const int PlaceBytes = 512, HalfBytes = 256, CommonBytes = 56;
 
-    public bool SaysWhole => Standing is Whole or WholeInMemory;
+    public bool IsMarkedIntact => Standing is Whole or WholeInMemory;
 
     /// <summary>Reads the newer of the file's two slots. Returns null if the file is missing or corrupted, or if a write to it was torn.</summary>
     public static VoteCopy? Read(SimulatedDisk disk)
@@ -26,9 +26,9 @@ internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Rea
         Span<byte> bytes = stackalloc byte[2 * PlaceBytes];
         if (disk.Peek(File, 0, bytes) < bytes.Length || disk.FlipsOf(File).Count > 0) return null;
         if (!IsWhole(bytes) || !IsWhole(bytes[PlaceBytes..])) return null;
-        ReadOnlySpan<byte> said = bytes[(I64(bytes, 8) > I64(bytes, PlaceBytes + 8) ? HalfBytes : PlaceBytes + HalfBytes)..];
-        var vote = new HardState(I64(said, 16), new NodeId(U32(said, 24)));
-        return new VoteCopy(vote, said[28], I64(said, 32), (ulong)I64(said, 40), U32(said, 48), I64(said, CommonBytes));
+        ReadOnlySpan<byte> stored = bytes[(I64(bytes, 8) > I64(bytes, PlaceBytes + 8) ? HalfBytes : PlaceBytes + HalfBytes)..];
+        var vote = new HardState(I64(stored, 16), new NodeId(U32(stored, 24)));
+        return new VoteCopy(vote, stored[28], I64(stored, 32), (ulong)I64(stored, 40), U32(stored, 48), I64(stored, CommonBytes));
     }
 
     private static bool IsWhole(ReadOnlySpan<byte> place)

@@ -37,7 +37,7 @@ internal static class LeftoverChecker
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running) continue;
-            string left = IsUntold(world, node) ? "" : FindGrowingLog(running, plan.Node.Snapshots);
+            string left = IsCutOffFromArchiver(world, node) ? "" : FindGrowingLog(running, plan.Node.Snapshots);
             if (left.Length == 0) left = FindUnsynced(node, plan, world.Queue.Now);
             if (left.Length == 0) left = FindOldSnapshots(world, node, plan.Disk.SnapshotsRetained);
             if (left.Length == 0) left = FindOldSegments(node, running.Raft.Log.FirstIndex);
@@ -79,7 +79,7 @@ internal static class LeftoverChecker
     /// Returns whether the node has an archive but is cut off from the leader. Such a node does not learn how far the archive extends, and keeps its log up to
     /// the size limit.
     /// </summary>
-    private static bool IsUntold(SimulatedWorld world, SimulatedNode node) =>
+    private static bool IsCutOffFromArchiver(SimulatedWorld world, SimulatedNode node) =>
         node.Node!.Archive is not null && world.LeaderOr(-1) is >= 0 and var leader && world.Network.IsCut(leader, node.Position);
 
     /// <summary>

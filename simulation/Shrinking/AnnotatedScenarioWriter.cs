@@ -32,7 +32,7 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
     /// <param name="candidate">The shrunk run.</param>
     /// <param name="remark">The comment for the first line.</param>
     /// <param name="run">The result of running the scenario.</param>
-    public static string Tell(Candidate candidate, string remark, out RunResult run)
+    public static string Annotate(Candidate candidate, string remark, out RunResult run)
     {
         var story = new AnnotatedScenarioWriter(candidate);
         Scenario scenario = ScenarioParser.Read("shrunk", ScenarioWriter.Write(candidate.Plan, candidate.Presets, candidate.Script, []))

@@ -30,7 +30,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _nextId;
     private long _respondingConnection;
-    private Membership? _told;
+    private Membership? _reportedMembers;
     private TimeSpan? _leaderlessSince;
 
     /// <param name="world">The simulated world.</param>
@@ -87,7 +87,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     public void OnConnected(SimulatedWire wire, NodeId node)
     {
         Wire = wire;
-        _told = null;
+        _reportedMembers = null;
         if (_learns && _world.Nodes[wire.Endpoint].Node is { Raft: var raft }) _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
         else _router.OnConnected(wire.Connection, node, Now);
         ScheduleNext();
@@ -203,7 +203,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         if (Wire is not { State: WireState.Open } wire || !_router.Uses(wire.Connection) || _world.Nodes[wire.Endpoint].Node is not { Raft: var raft }) return;
         Membership committed = raft.MembershipAt(raft.CommitIndex);
         if (!_world.IsSettled) _endpoints.Learn([.. committed.Members.ToArray().Select(member => (int)member.Id.Value - 1)], _router);
-        if (ReferenceEquals(_told, _told = committed)) return;
+        if (ReferenceEquals(_reportedMembers, _reportedMembers = committed)) return;
         IEnumerable<Member> serving = committed.Members.ToArray().Where(member => member is { IsWitness: false, Identity.IsNone: false });
         _router.OnMembers(wire.Connection, [.. serving.Select(member => new MemberEndpoint(member.Identity, ""))], Now);
     }

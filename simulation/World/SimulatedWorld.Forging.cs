@@ -18,7 +18,7 @@ internal sealed partial class SimulatedWorld
     private readonly HashSet<NodeId> _copied = [];
 
     /// <summary>Whether a frame of a kind has been forged for a node.</summary>
-    public bool HasForged(NodeId hearer, MessageKind kind) => _forged.Contains((hearer, kind));
+    public bool HasForged(NodeId receiver, MessageKind kind) => _forged.Contains((receiver, kind));
 
     /// <summary>Returns whether a copy of a node's data directory has sent a message, with a later incarnation than the node's.</summary>
     public bool WasCopied(NodeId node) => _copied.Contains(node);
@@ -33,14 +33,14 @@ internal sealed partial class SimulatedWorld
     /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
     /// directory: it has forgotten what it sent itself, and does not know that yet.
     /// </summary>
-    public void OnRejected(SimulatedNode hearer, RefusedWord rejected)
+    public void OnRejected(SimulatedNode receiver, RefusedWord rejected)
     {
-        bool isRight = _liars.Contains(rejected.From) || !hearer.HasOwnDirectory;
-        if (!isRight) throw new ViolationException($"WORD {hearer.Id} rejects a message from a correct node: {rejected}");
-        hearer.Rejected++;
+        bool isRight = _liars.Contains(rejected.From) || !receiver.HasOwnDirectory;
+        if (!isRight) throw new ViolationException($"WORD {receiver.Id} rejects a message from a correct node: {rejected}");
+        receiver.Rejected++;
     }
 
-    private void Forge(SimulatedNode hearer, ForgeStep step)
+    private void Forge(SimulatedNode receiver, ForgeStep step)
     {
         if (WriteForged(step) is not { } frame) return;
         SimulatedNode liar = _nodes[step.From];
@@ -49,25 +49,25 @@ internal sealed partial class SimulatedWorld
         {
             _copied.Add(liar.Id);
             var copy = new SenderDirectory(NextIncarnation(stamp, (uint)step.By), Incarnation: null);
-            Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, copy, IsForged: true));
+            Network.Forge(liar.Position, receiver.Position, new SimulatedFrame(frame, copy, IsForged: true));
             return;
         }
 
-        SendAs(liar, hearer, frame);
+        SendAs(liar, receiver, frame);
     }
 
-    private void Send(SimulatedNode hearer, SendStep step)
+    private void Send(SimulatedNode receiver, SendStep step)
     {
         SimulatedNode liar = _nodes[step.From];
-        if (liar.Node is not null) SendAs(liar, hearer, new HandMadeFrame(step, liar, hearer, this).Encode());
+        if (liar.Node is not null) SendAs(liar, receiver, new HandMadeFrame(step, liar, receiver, this).Encode());
     }
 
-    private void SendAs(SimulatedNode liar, SimulatedNode hearer, byte[] frame)
+    private void SendAs(SimulatedNode liar, SimulatedNode receiver, byte[] frame)
     {
-        _forged.Add((hearer.Id, FrameFormat.KindOf(frame)));
+        _forged.Add((receiver.Id, FrameFormat.KindOf(frame)));
         _liars.Add(liar.Id);
         var sender = new SenderDirectory(liar.Node!.Raft.Stamp, liar.Truth.Past);
-        Network.Forge(liar.Position, hearer.Position, new SimulatedFrame(frame, sender, IsForged: true));
+        Network.Forge(liar.Position, receiver.Position, new SimulatedFrame(frame, sender, IsForged: true));
     }
 
     private static DirectoryStamp NextIncarnation(in DirectoryStamp stamp, uint nonce) => stamp with
@@ -79,14 +79,14 @@ internal sealed partial class SimulatedWorld
     private byte[]? WriteForged(ForgeStep step)
     {
         SimulatedNode liar = _nodes[step.From];
-        SimulatedNode hearer = _nodes[step.Node];
-        if (liar == hearer || liar.Node is null || hearer.Node is null) return null;
+        SimulatedNode receiver = _nodes[step.Node];
+        if (liar == receiver || liar.Node is null || receiver.Node is null) return null;
 
         // A frame that is delayed in transit may have become legitimate by the time that it arrives.
-        if (hearer.PausedUntil > Queue.Now || !Network.IsOpen(liar.Position, hearer.Position)) return null;
+        if (receiver.PausedUntil > Queue.Now || !Network.IsOpen(liar.Position, receiver.Position)) return null;
 
         // If nothing responds at a node's address, a copy of its data directory is accepted as the node.
-        if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(hearer, liar.Position) != liar.Node.Raft.Incarnation) return null;
-        return new Forger(liar, hearer, Network).Write(step.What, step.By);
+        if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(receiver, liar.Position) != liar.Node.Raft.Incarnation) return null;
+        return new Forger(liar, receiver, Network).Write(step.What, step.By);
     }
 }

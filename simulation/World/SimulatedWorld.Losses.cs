@@ -22,7 +22,7 @@ internal sealed partial class SimulatedWorld
             && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded;
 
         // Also do so if a server reports that a witness is ahead of it, because the server that has the entries may be recovering.
-        bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
+        bool isWitnessAhead = _nodes.Any(node => node.ReportsWitnessAhead);
         if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
         foreach (SimulatedNode node in _nodes)
         {

@@ -19,10 +19,10 @@ internal sealed partial class SimulatedWorld
     /// before the run, the membership that the node's log would contain.
     /// </summary>
     private Membership StartOf(SimulatedNode node) =>
-        node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id) ? home._formed : FileOf(node) ?? _told;
+        node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id) ? home._formed : FileOf(node) ?? _configuredMembers;
 
     /// <summary>Returns the members in a node's configuration file, or null if the run has no addresses and all nodes get the same configuration.</summary>
-    public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _told) : null;
+    public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _configuredMembers) : null;
 
     /// <summary>Returns the identity of a node's data directory after its disk has been wiped the given number of times.</summary>
     public NodeIdentity IdentityOf(int position, int wipes) => new(1 + (_streams.Of(Concern.Identity, position, wipes).NextUInt64() >> 1));
@@ -43,7 +43,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>
     /// The leader's membership or, without a leader, the last committed one. For a cluster that has not been formed, these are the nodes that will form it.
     /// </summary>
-    public Membership Members => LeaderOr(-1) is >= 0 and var leader ? _nodes[leader].Node!.Raft.Membership : Checker.CommittedMembership ?? _told;
+    public Membership Members => LeaderOr(-1) is >= 0 and var leader ? _nodes[leader].Node!.Raft.Membership : Checker.CommittedMembership ?? _configuredMembers;
 
     /// <summary>
     /// Returns whether a node is required to make progress with the others: it is a member, is not permanently broken, and runs on the data directory that the
@@ -71,8 +71,8 @@ internal sealed partial class SimulatedWorld
         var gone = new HashSet<SimulatedNode>();
         foreach (int position in positions) gone.Add(_nodes[position]);
         int wiped = _nodes.Count(node => HasForgotten(node) || gone.Contains(node));
-        if (!Checker.IsFormed && wiped > (_told.Voters.Length - 1) / 2) return false;
-        if (!_nodes.Any(node => _told.IsVoter(node.Id) && !HasForgotten(node) && !gone.Contains(node))) return false;
+        if (!Checker.IsFormed && wiped > (_configuredMembers.Voters.Length - 1) / 2) return false;
+        if (!_nodes.Any(node => _configuredMembers.IsVoter(node.Id) && !HasForgotten(node) && !gone.Contains(node))) return false;
         return IsQuorumOfAll(node => !gone.Contains(node) && !node.IsGivenUp && !(node.IsCorrupted && node.IsMissingAcknowledgedData));
     }
 

@@ -33,7 +33,7 @@ internal sealed partial class SimulatedWorld
 
     private readonly RunPlan _plan;
     private readonly RandomStreams _streams;
-    private readonly Membership _told;
+    private readonly Membership _configuredMembers;
     private readonly Membership _formed;
     private readonly SimulatedNode[] _nodes;
     private readonly SimulatedClient[] _clients;
@@ -77,7 +77,7 @@ internal sealed partial class SimulatedWorld
                     id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), plan.FirstProgramOf(i).Level), plan.AttributesOf(i), Addresses.Of(i))),
         ];
         _formed = new Membership(members, history: FormedHistory(), level: FeatureLevel.First);
-        _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
+        _configuredMembers = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
         Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Excuses, plan.IsForming ? null : _formed);
         Levels = new LevelChecker(Checker);
         WallClocks = new WallClocks(plan);
@@ -89,7 +89,7 @@ internal sealed partial class SimulatedWorld
         Floods = new FloodChecker(this, plan);
         Rounds = new RoundChecker(plan.NodeCount);
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
-        Checker.HasBeenTold = Directories.HasBeenTold;
+        Checker.HasBeenNotified = Directories.HasBeenNotified;
         Checker.HasLongBeenEmpty = HasLongBeenEmpty;
         Checker.IsGivenUp = id => Nodes[(int)id.Value - 1].IsGivenUp;
         Promises = new PromiseChecker(Checker, Directories, CorruptedSnapshots, Limits);

@@ -327,18 +327,18 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isWhole)
     {
         ReadOnlySpan<byte> place = slots.Slice(slot * SlotBytes, SlotBytes);
-        bool isFirst = TryReadHalf(place[..HalfBytes], mayTellCommitted: false, out copy);
-        bool isSecond = TryReadHalf(place[HalfBytes..], mayTellCommitted: true, out Copy second);
+        bool isFirst = TryReadHalf(place[..HalfBytes], mayHaveCommitted: false, out copy);
+        bool isSecond = TryReadHalf(place[HalfBytes..], mayHaveCommitted: true, out Copy second);
         if (isSecond && (!isFirst || second.Version >= copy.Version)) copy = second;
         if (!isFirst && !isSecond) copy = default;
         isWhole = isFirst && isSecond;
         return (isFirst || isSecond) && (copy.Version & 1) == slot;
     }
 
-    private static bool TryReadHalf(ReadOnlySpan<byte> bytes, bool mayTellCommitted, out Copy copy)
+    private static bool TryReadHalf(ReadOnlySpan<byte> bytes, bool mayHaveCommitted, out Copy copy)
     {
         // An earlier version has written zeros there.
-        bool tellsCommitted = mayTellCommitted && bytes[UsedBytes..UsedBytesOfSecond].ContainsAnyExcept((byte)0);
+        bool hasCommitted = mayHaveCommitted && bytes[UsedBytes..UsedBytesOfSecond].ContainsAnyExcept((byte)0);
         copy = new Copy(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
             new HardState(BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(bytes[24..]))),
@@ -346,12 +346,12 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             LogAddress.Unpack(BinaryPrimitives.ReadInt64LittleEndian(bytes[ReachOffset..])),
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[OwnerOffset..])),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[IncarnationOffset..]),
-            tellsCommitted ? BinaryPrimitives.ReadInt64LittleEndian(bytes[CommittedOffset..]) : 0);
-        if (tellsCommitted && BinaryPrimitives.ReadUInt32LittleEndian(bytes[CommittedChecksumOffset..]) != Crc32C.Compute(bytes[..CommittedChecksumOffset]))
+            hasCommitted ? BinaryPrimitives.ReadInt64LittleEndian(bytes[CommittedOffset..]) : 0);
+        if (hasCommitted && BinaryPrimitives.ReadUInt32LittleEndian(bytes[CommittedChecksumOffset..]) != Crc32C.Compute(bytes[..CommittedChecksumOffset]))
             return false;
         return BinaryPrimitives.ReadUInt64LittleEndian(bytes) == Magic
             && BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) == Crc32C.Compute(bytes[..ChecksumOffset])
-            && !bytes[(tellsCommitted ? UsedBytesOfSecond : UsedBytes)..].ContainsAnyExcept((byte)0);
+            && !bytes[(hasCommitted ? UsedBytesOfSecond : UsedBytes)..].ContainsAnyExcept((byte)0);
     }
 
     private readonly record struct Copy(

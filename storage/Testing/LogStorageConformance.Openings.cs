@@ -11,7 +11,7 @@ namespace DEngine.Testing;
 /// </content>
 public static partial class LogStorageConformance
 {
-    private static void SaysWhatWasDropped(StorageUnderTest log)
+    private static void ReportsWhatWasDropped(StorageUnderTest log)
     {
         log.Open();
         ExpectDropped(log, before: 0);
@@ -38,7 +38,7 @@ public static partial class LogStorageConformance
         ExpectDropped(log, before: 21);
     }
 
-    private static void SaysWhatASnapshotReplaced(StorageUnderTest log)
+    private static void ReportsWhatASnapshotReplaced(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 10);

@@ -66,8 +66,8 @@ public sealed class FailoverTests(ITestOutputHelper output)
         await cluster.PutAsync("between", "v");
         output.WriteLine($"first write {Stopwatch.GetElapsedTime(start).TotalMilliseconds:0} ms after the leader had stopped");
         await ReadBackAsync(cluster, "before");
-        Assert.DoesNotContain("   at ", cluster[leader].Said, StringComparison.Ordinal);
-        Assert.Contains($"node {leader} listens on", cluster[leader].Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("   at ", cluster[leader].Output, StringComparison.Ordinal);
+        Assert.Contains($"node {leader} listens on", cluster[leader].Output, StringComparison.Ordinal);
     }
 
     [Fact]

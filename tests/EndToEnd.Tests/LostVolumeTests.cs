@@ -29,7 +29,7 @@ public sealed class LostVolumeTests
         await UntilReadyAsync(2);
         for (int i = 0; i < losses.Length; i++) Assert.Equal("kept\n", (await cluster.Run("get", $"key{i}")).Out);
 
-        Task UntilReadyAsync(int node) => Waiting.UntilAsync(() => IsReadyAsync(http, cluster.Addresses[node - 1]), () => cluster[node].Said);
+        Task UntilReadyAsync(int node) => Waiting.UntilAsync(() => IsReadyAsync(http, cluster.Addresses[node - 1]), () => cluster[node].Output);
     }
 
     [Fact]

@@ -133,7 +133,7 @@ internal static class BlockedApplication
         BlockPool();
 
         Assert.False(tenure.WaitHandle.WaitOne(TimeSpan.FromSeconds(6)));
-        warning.Said.Task.Wait();
+        warning.Logged.Task.Wait();
         _ = host.Services.GetRequiredService<EmbeddedEngine>().StateMachine<Stuck>().ProposeAsync(1).AsTask();
         WaitForCallback(tenure);
         directory.Delete(recursive: true);
@@ -201,7 +201,7 @@ internal static class BlockedApplication
 
     private sealed class PoolWarning : ILoggerProvider, ILogger
     {
-        public TaskCompletionSource Said { get; } = new();
+        public TaskCompletionSource Logged { get; } = new();
 
         public ILogger CreateLogger(string categoryName) => this;
 
@@ -209,7 +209,7 @@ internal static class BlockedApplication
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (formatter(state, exception).Contains("thread pool", StringComparison.Ordinal)) Said.TrySetResult();
+            if (formatter(state, exception).Contains("thread pool", StringComparison.Ordinal)) Logged.TrySetResult();
         }
 
         public IDisposable? BeginScope<TState>(TState state)

@@ -47,13 +47,13 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
     public void No_frame_is_sent_under_a_handshake_other_than_its_own() => Interleavings.TryAll(output, "a loop that changes its greeting and a sender", () =>
     {
         var frames = new FrameExchange<ExploredThreads>(100, 100);
-        byte said = 1;
+        byte reported = 1;
         var sent = new List<(byte Greeting, byte Frame)>();
         void Loop()
         {
             frames.Append([1]);
             ThreadSet.Step("say");
-            said = 2;
+            reported = 2;
             frames.Renew();
             frames.Append([2]);
         }
@@ -62,7 +62,7 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
         {
             int due = frames.HandshakeNumber;
             ThreadSet.Step("greet");
-            byte greeting = said;
+            byte greeting = reported;
             if (!frames.TryOpen(due)) return;
             for (int i = 0; i < 2; i++)
             {

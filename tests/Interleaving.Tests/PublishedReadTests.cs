@@ -19,22 +19,22 @@ public sealed class PublishedReadTests(ITestOutputHelper output)
         cluster.Settle();
         leader.Put("new");
         cluster.Acknowledge();
-        long told = 0;
-        leader.OnSent = () => told = leader.Node.Raft.CommitIndex;
+        long reported = 0;
+        leader.OnSent = () => reported = leader.Node.Raft.CommitIndex;
         bool isServed = false;
         long promised = 0;
         long shown = 0;
         void Reader()
         {
             ThreadSet.Step("learn");
-            promised = told;
+            promised = reported;
             isServed = leader.Node.Gate.TryGet(leader, ReadConsistency.Lease, leader.Now, "x"u8, out KeyValueRecord? record);
             shown = record?.ModifyRevision ?? 0;
         }
 
         return new Trial([leader.Pass, Reader], () =>
         {
-            Assert.True(told > 0 && leader.Node.AppliedIndex == told, "the pass tells of the write and applies it");
+            Assert.True(reported > 0 && leader.Node.AppliedIndex == reported, "the pass tells of the write and applies it");
             Assert.True(!isServed || shown >= promised, $"entry {promised} had been told, and the state of entry {shown} was served");
         });
     });

@@ -49,7 +49,7 @@ public sealed class PeerTwiceTests
         Assert.False(copy.Poll(0, SelectMode.SelectRead) || again.Poll(0, SelectMode.SelectRead));
     }
 
-    private static async Task<Socket> GreetAsync(int port, DirectoryStamp said)
+    private static async Task<Socket> GreetAsync(int port, DirectoryStamp stamp)
     {
         var hello = new ClientHello
         {
@@ -60,7 +60,7 @@ public sealed class PeerTwiceTests
             Sender = Peer,
             Target = Self,
             FrameBytesMax = FrameFormat.PeerFrameBytesMax,
-            Directory = said,
+            Directory = stamp,
         };
         (Socket socket, ServerHello response) =
             await TcpSockets.ConnectAsync("127.0.0.1", port, hello, new TransportOptions { ConnectTimeout = TestWait.Long }, CancellationToken.None);

@@ -37,7 +37,7 @@ public sealed class SilenceDetectorTests
         _watch.Begin(hasReceipts: false);
         Assert.Null(TicksUntilGivenUp(tick =>
         {
-            if (tick % 3 == 0) _watch.OnHeard(MessageKind.AppendAccepted);
+            if (tick % 3 == 0) _watch.OnMessageReceived(MessageKind.AppendAccepted);
             Send(MessageKind.AppendRequest);
         }));
     }
@@ -48,7 +48,7 @@ public sealed class SilenceDetectorTests
         void AskInVain(int tick)
         {
             Send(MessageKind.AppendRequest);
-            _watch.OnHeard(MessageKind.HeartbeatResponse);
+            _watch.OnMessageReceived(MessageKind.HeartbeatResponse);
         }
 
         _watch.Begin(hasReceipts: false);

@@ -33,7 +33,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     /// <summary>The loop is not started, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
     private readonly LoopAlone _alone = new(new MemoryLog(), new NodeLoopOptions { InboxBytesMax = 1 << 20, PollsSockets = false }, isStarted: false);
     private readonly PeerNetworkTests.Observer _observer = new();
-    private readonly ConcurrentQueue<MessageKind> _heard = new();
+    private readonly ConcurrentQueue<MessageKind> _received = new();
     private readonly TcpPort _port;
     private readonly int _number;
 
@@ -48,7 +48,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
             Observer = new PeerNetworkTests.Observer(),
             OnFatal = _alone.Fatal.Enqueue,
             OnPeerSeen = (_, _) => { },
-            OnPeerHeard = (_, kind) => _heard.Enqueue(kind),
+            OnPeerMessage = (_, kind) => _received.Enqueue(kind),
         }, Quick);
         _port.Start();
     }
@@ -111,10 +111,10 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         await current.SendAsync(Frame);
 
         await UntilReceiptAsync(current, receipt => receipt == new Receipt(Frame.Length, IsHeldUp: false));
-        await TestWait.UntilAsync(() => !_heard.IsEmpty);
+        await TestWait.UntilAsync(() => !_received.IsEmpty);
         await UntilReceiptAsync(current, _ => true);
         Assert.False(old.Poll(0, SelectMode.SelectRead));
-        Assert.Equal([MessageKind.Heartbeat], _heard);
+        Assert.Equal([MessageKind.Heartbeat], _received);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-platform-");
     private readonly string[] _addresses = FreeAddresses();
     private readonly Process?[] _nodes = new Process?[3];
-    private readonly ConcurrentQueue<string> _said = new();
+    private readonly ConcurrentQueue<string> _output = new();
     private int _writes;
 
     private string[] TlsArguments => usesTls ? ["--cacert", "certs/ca.pem", "--cert", "certs/client.pem", "--key", "certs/client-key.pem"] : [];
@@ -53,7 +53,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
         }
         catch
         {
-            await Console.Error.WriteLineAsync(string.Join('\n', _said.TakeLast(40)));
+            await Console.Error.WriteLineAsync(string.Join('\n', _output.TakeLast(40)));
             throw;
         }
     }
@@ -105,8 +105,8 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
             RedirectStandardError = true,
         };
         Process process = Process.Start(start)!;
-        process.OutputDataReceived += (_, line) => _said.Enqueue(line.Data ?? "");
-        process.ErrorDataReceived += (_, line) => _said.Enqueue(line.Data ?? "");
+        process.OutputDataReceived += (_, line) => _output.Enqueue(line.Data ?? "");
+        process.ErrorDataReceived += (_, line) => _output.Enqueue(line.Data ?? "");
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         return process;

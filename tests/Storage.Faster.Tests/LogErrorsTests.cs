@@ -59,7 +59,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     public void A_flipped_bit_anywhere_is_detected_or_harmless()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
-        int told = 0, harmless = 0;
+        int reported = 0, harmless = 0;
         foreach (string file in disk.List())
         {
             long length = disk.Peek(file).Length;
@@ -67,21 +67,21 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             {
                 SimulatedDisk corrupted = disk.Copy();
                 corrupted.FlipBit(file, offset, (int)(offset % 8));
-                bool isTold = IsTold(corrupted, expected);
-                Assert.False(isTold && file == CommitFileName, "each commit is there twice");
-                if (isTold) told++;
+                bool isReported = IsReported(corrupted, expected);
+                Assert.False(isReported && file == CommitFileName, "each commit is there twice");
+                if (isReported) reported++;
                 else harmless++;
             }
         }
-        output.WriteLine($"{told} flips were told, {harmless} did not matter: fill, records that were dropped, the other copy of a commit");
-        Assert.True(told > 100 && harmless > 100);
+        output.WriteLine($"{reported} flips were told, {harmless} did not matter: fill, records that were dropped, the other copy of a commit");
+        Assert.True(reported > 100 && harmless > 100);
     }
 
     [Fact]
     public void Zeroed_pages_of_durable_data_are_detected_or_harmless()
     {
         SimulatedDisk disk = FasterLogHarness.MakeDisk(out LogState expected);
-        int told = 0;
+        int reported = 0;
         foreach (string file in disk.List())
         {
             byte[] bytes = disk.Peek(file);
@@ -89,10 +89,10 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
             {
                 SimulatedDisk corrupted = disk.Copy();
                 corrupted.Poke(file, offset, new byte[Math.Min(4096, bytes.Length - offset)]);
-                if (IsTold(corrupted, expected)) told++;
+                if (IsReported(corrupted, expected)) reported++;
             }
         }
-        Assert.True(told > 0);
+        Assert.True(reported > 0);
     }
 
     [Fact]
@@ -103,13 +103,13 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
         {
             SimulatedDisk without = disk.Copy();
             without.Delete(file);
-            Assert.True(IsTold(without, expected), file);
+            Assert.True(IsReported(without, expected), file);
             int length = disk.Peek(file).Length;
             for (int cut = 0; cut < length; cut += 1000)
             {
                 SimulatedDisk corrupted = disk.Copy();
                 using (IDiskFile opened = corrupted.Open(file)) opened.SetLength(cut);
-                IsTold(corrupted, expected);
+                IsReported(corrupted, expected);
             }
         }
     }
@@ -132,7 +132,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
                 if ((kept >> file & 1) == 0) without.Delete(files[file]);
             }
 
-            Assert.True(IsTold(without, expected), $"{kept:x}");
+            Assert.True(IsReported(without, expected), $"{kept:x}");
         }
     }
 
@@ -193,7 +193,7 @@ public sealed class LogErrorsTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns true if recovery reports corruption, and false if it finds all durable data. Any other outcome fails the test.</summary>
-    private static bool IsTold(SimulatedDisk disk, LogState expected)
+    private static bool IsReported(SimulatedDisk disk, LogState expected)
     {
         try
         {

@@ -175,11 +175,11 @@ public sealed class LostPartsTests
 
     private sealed class FirstStarts : CrashScenario
     {
-        private NodeIdentity _told;
+        private NodeIdentity _reported;
 
         public override void Play(IDisk disk)
         {
-            _told = Start(disk, generated: 1);
+            _reported = Start(disk, generated: 1);
             Start(disk, generated: 2);
             Start(disk, generated: 3, new HardState(5, new NodeId(3)));
         }
@@ -187,7 +187,7 @@ public sealed class LostPartsTests
         public override string Recover(SimulatedDisk disk)
         {
             NodeIdentity found = Start(disk, generated: 4);
-            if (!_told.IsNone) Assert.Equal(_told, found);
+            if (!_reported.IsNone) Assert.Equal(_reported, found);
             return $"{found}";
         }
     }

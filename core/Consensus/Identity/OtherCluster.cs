@@ -35,17 +35,17 @@ internal sealed class OtherCluster(Membership listed)
 
     /// <summary>Records the history that a peer has reported.</summary>
     /// <param name="from">The peer.</param>
-    /// <param name="said">The peer's history. A history that is absent or not formed does not count as another cluster.</param>
+    /// <param name="reported">The peer's history. A history that is absent or not formed does not count as another cluster.</param>
     /// <param name="own">This node's history.</param>
     /// <param name="isKnown">
     /// Whether the log names a data directory for the peer. If so, the peer has been a member of this cluster, and it is the peer that has moved to another
     /// history.
     /// </param>
     /// <returns>Whether <see cref="IsMajority"/> or <see cref="HasFormerMember"/> has changed.</returns>
-    public bool OnHeard(NodeId from, in HistoryId said, in HistoryId own, bool isKnown = false)
+    public bool OnHistoryReceived(NodeId from, in HistoryId reported, in HistoryId own, bool isKnown = false)
     {
         (bool, bool) before = (IsMajority, HasFormerMember);
-        if (!said.IsFormed || own.IsRelatedTo(said))
+        if (!reported.IsFormed || own.IsRelatedTo(reported))
         {
             // This runs for every frame, and usually no peer has reported another history.
             if (_roots.Count == 0 || !_roots.Remove(from)) return false;
@@ -54,8 +54,8 @@ internal sealed class OtherCluster(Membership listed)
         else
         {
             bool isFounder = listed.Voters.Length == 1 && own.Backup == 0;
-            if (!(listed.IsMember(from) || isFounder) || (_roots.TryGetValue(from, out ulong root) && root == said.Root)) return false;
-            _roots[from] = said.Root;
+            if (!(listed.IsMember(from) || isFounder) || (_roots.TryGetValue(from, out ulong root) && root == reported.Root)) return false;
+            _roots[from] = reported.Root;
             if (isFounder && !isKnown && !_invited.Contains(from)) _formerMembers.Add(from);
         }
 
@@ -64,12 +64,12 @@ internal sealed class OtherCluster(Membership listed)
     }
 
     /// <summary>
-    /// Computes <see cref="IsMajority"/>. It is a separate method because <see cref="OnHeard"/> would otherwise allocate a closure for every frame.
+    /// Computes <see cref="IsMajority"/>. It is a separate method because <see cref="OnHistoryReceived"/> would otherwise allocate a closure for every frame.
     /// </summary>
     private bool FindsMajority()
     {
         int needed = Math.Max(2, Membership.MajorityOf(listed.Members.Length));
-        return _roots.Where(heard => listed.Members.Length == 1 || listed.IsMember(heard.Key))
-            .CountBy(heard => heard.Value).Any(cluster => cluster.Value >= needed);
+        return _roots.Where(entry => listed.Members.Length == 1 || listed.IsMember(entry.Key))
+            .CountBy(entry => entry.Value).Any(cluster => cluster.Value >= needed);
     }
 }

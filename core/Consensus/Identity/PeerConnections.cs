@@ -29,7 +29,7 @@ public sealed class PeerConnections<TConnection>
         if (!_peers.TryGetValue(peer, out List<Open>? open)) _peers.Add(peer, open = []);
         for (int i = open.Count - 1; i >= 0; i--)
         {
-            if (open[i].Said.Directory != said.Directory || !said.Continues(open[i].Said.Incarnation)) continue;
+            if (open[i].Stamp.Directory != said.Directory || !said.Continues(open[i].Stamp.Incarnation)) continue;
             over.Add(open[i].Connection);
             open.RemoveAt(i);
         }
@@ -46,5 +46,5 @@ public sealed class PeerConnections<TConnection>
         if (open.Count == 0) _peers.Remove(peer);
     }
 
-    private readonly record struct Open(DirectoryStamp Said, TConnection Connection);
+    private readonly record struct Open(DirectoryStamp Stamp, TConnection Connection);
 }

@@ -40,7 +40,7 @@ internal enum SenderCheckResult : byte
 /// <param name="silence">How long the previous incarnation must have been silent before a new one is admitted.</param>
 internal sealed class PeerGate(TimeSpan silence)
 {
-    private readonly Dictionary<NodeId, PeerInfo> _heard = [];
+    private readonly Dictionary<NodeId, PeerInfo> _peers = [];
     private readonly Dictionary<NodeId, Rejections> _rejected = [];
 
     /// <summary>A counter that rises whenever any peer's directory stamp changes.</summary>
@@ -63,32 +63,32 @@ internal sealed class PeerGate(TimeSpan silence)
     {
         if (own.Directory.IsNone || sender.Directory.IsNone) return SenderCheckResult.Admitted;
         if (!own.History.IsRelatedTo(sender.History)) return SenderCheckResult.OtherHistory;
-        PeerInfo heard = HeardOf(from);
-        bool isHeard = heard.Stamp.Directory == sender.Directory;
-        if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderCheckResult.EarlierIncarnation;
+        PeerInfo info = InfoOf(from);
+        bool isKnownDirectory = info.Stamp.Directory == sender.Directory;
+        if (isKnownDirectory && !sender.Continues(info.Stamp.Incarnation)) return SenderCheckResult.EarlierIncarnation;
         NodeIdentity known = member.Identity;
         Incarnation logged = known == sender.Directory ? member.Incarnation : Incarnation.None;
         if (!sender.Continues(logged)) return SenderCheckResult.EarlierIncarnation;
-        bool isNews = sender.Incarnation != logged && !(isHeard && sender.Incarnation == heard.Stamp.Incarnation);
+        bool isNews = sender.Incarnation != logged && !(isKnownDirectory && sender.Incarnation == info.Stamp.Incarnation);
         if (isNews && sender.Incarnation != responding)
         {
-            bool mayGoOn = isHeard && (now - heard.At < silence || hasLeader);
+            bool mayGoOn = isKnownDirectory && (now - info.At < silence || hasLeader);
             if (mayGoOn || !responding.IsNone) return SenderCheckResult.PreviousIncarnationRunning;
         }
 
-        heard.At = now;
-        heard.AskedAt = null;
-        heard.Next = default;
-        if (heard.Stamp != sender) (heard.Stamp, heard.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
+        info.At = now;
+        info.AskedAt = null;
+        info.Next = default;
+        if (info.Stamp != sender) (info.Stamp, info.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
         return isResponse && !known.IsNone && known != sender.Directory ? SenderCheckResult.OtherDirectory : SenderCheckResult.Admitted;
     }
 
     /// <summary>Records a peer's new incarnation that is not admitted yet. Returns false if it was already recorded.</summary>
     public bool TryRecordNextIncarnation(NodeId from, in DirectoryStamp sender)
     {
-        PeerInfo heard = HeardOf(from);
-        if (heard.Next == sender.Incarnation) return false;
-        heard.Next = sender.Incarnation;
+        PeerInfo info = InfoOf(from);
+        if (info.Next == sender.Incarnation) return false;
+        info.Next = sender.Incarnation;
         return true;
     }
 
@@ -97,17 +97,17 @@ internal sealed class PeerGate(TimeSpan silence)
     /// predecessors. Call it for a rejected frame, before <see cref="RecordRejection"/>. It returns true only for the first frame of such an incarnation.
     /// </summary>
     public bool IsNewFork(NodeId from, in DirectoryStamp sender) =>
-        _heard.TryGetValue(from, out PeerInfo? heard) && heard.Stamp.Directory == sender.Directory && !heard.Stamp.Continues(sender.Incarnation)
+        _peers.TryGetValue(from, out PeerInfo? info) && info.Stamp.Directory == sender.Directory && !info.Stamp.Continues(sender.Incarnation)
         && !(_rejected.TryGetValue(from, out Rejections rejections) && rejections.Sender == sender);
 
     /// <summary>Records a rejected frame. Returns true once, when frames with this stamp have been rejected for <paramref name="time"/>.</summary>
     public bool RecordRejection(NodeId from, in DirectoryStamp sender, TimeSpan now, TimeSpan time)
     {
         ref Rejections rejections = ref CollectionsMarshal.GetValueRefOrAddDefault(_rejected, from, out _);
-        if (rejections.Sender != sender) rejections = new Rejections(sender, now, now, HasTold: false);
+        if (rejections.Sender != sender) rejections = new Rejections(sender, now, now, IsReported: false);
         rejections = rejections with { Latest = now };
-        if (rejections.HasTold || now - rejections.Since < time) return false;
-        rejections = rejections with { HasTold = true };
+        if (rejections.IsReported || now - rejections.Since < time) return false;
+        rejections = rejections with { IsReported = true };
         return true;
     }
 
@@ -115,26 +115,26 @@ internal sealed class PeerGate(TimeSpan silence)
     /// Whether frames from a stale copy of a peer's data directory have been rejected for a long time, and were still being rejected after
     /// <paramref name="since"/>.
     /// </summary>
-    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections rejections) && rejections.HasTold && rejections.Latest > since;
+    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections rejections) && rejections.IsReported && rejections.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
     public Incarnation IncarnationOf(NodeId peer, NodeIdentity directory) =>
-        _heard.TryGetValue(peer, out PeerInfo? heard) && heard.Stamp.Directory == directory ? heard.Stamp.Incarnation : Incarnation.None;
+        _peers.TryGetValue(peer, out PeerInfo? info) && info.Stamp.Directory == directory ? info.Stamp.Incarnation : Incarnation.None;
 
     /// <summary>Returns the latest directory stamp that <see cref="CheckSender"/> has recorded for a peer, or the default if there is none.</summary>
-    public ref readonly DirectoryStamp StampOf(NodeId peer) => ref HeardOf(peer).Stamp;
+    public ref readonly DirectoryStamp StampOf(NodeId peer) => ref InfoOf(peer).Stamp;
 
     /// <summary>Returns the feature level of a peer's release, even if the peer has only sent a handshake, or none if it is unknown.</summary>
-    public FeatureLevel LevelOf(NodeId peer) => HeardOf(peer).Level;
+    public FeatureLevel LevelOf(NodeId peer) => InfoOf(peer).Level;
 
-    public void OnHandshake(NodeId from, FeatureLevel level) => HeardOf(from).Level = level;
+    public void OnHandshake(NodeId from, FeatureLevel level) => InfoOf(from).Level = level;
 
     /// <summary>Records that a peer has been sent a request to which it must respond.</summary>
-    public void OnAsked(NodeId peer, TimeSpan now) => HeardOf(peer).AskedAt ??= now;
+    public void OnAsked(NodeId peer, TimeSpan now) => InfoOf(peer).AskedAt ??= now;
 
-    public bool IsSilent(NodeId peer, TimeSpan askedBefore) => HeardOf(peer).AskedAt < askedBefore;
+    public bool IsSilent(NodeId peer, TimeSpan askedBefore) => InfoOf(peer).AskedAt < askedBefore;
 
-    private PeerInfo HeardOf(NodeId peer) => CollectionsMarshal.GetValueRefOrAddDefault(_heard, peer, out _) ??= new PeerInfo();
+    private PeerInfo InfoOf(NodeId peer) => CollectionsMarshal.GetValueRefOrAddDefault(_peers, peer, out _) ??= new PeerInfo();
 
     private sealed class PeerInfo
     {
@@ -154,5 +154,5 @@ internal sealed class PeerGate(TimeSpan silence)
         public FeatureLevel Level;
     }
 
-    private readonly record struct Rejections(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool HasTold);
+    private readonly record struct Rejections(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool IsReported);
 }

@@ -312,16 +312,16 @@ internal sealed class LeaderState
     /// <param name="directory">The sender's data directory.</param>
     private PeerProgress? RecordResponse(NodeId from, long round, NodeIdentity directory)
     {
-        long heardRound = Math.Abs(round);
+        long receivedRound = Math.Abs(round);
         if (_followers.Find(from) is not { } follower) return null;
-        Standing.LearnDirectory(follower, directory, heardRound);
-        if (!Standing.IsFromMember(follower, directory, heardRound)) return null;
+        Standing.LearnDirectory(follower, directory, receivedRound);
+        if (!Standing.IsFromMember(follower, directory, receivedRound)) return null;
         bool countsAgain = follower.IsReplaced;
         follower.Identify(directory);
         if (countsAgain) AdvanceCommit();
-        if (heardRound > _state.Rounds.Last)
+        if (receivedRound > _state.Rounds.Last)
         {
-            _state.Report(new RefusedWord(from, ImpossibleWord.UnstartedRound, heardRound, _state.Rounds.Last));
+            _state.Report(new RefusedWord(from, ImpossibleWord.UnstartedRound, receivedRound, _state.Rounds.Last));
             return null;
         }
 

@@ -78,12 +78,12 @@ public readonly record struct Member(
     /// Returns this member updated from the directory stamp that it has reported. The stamp is adopted if no data directory is known yet, or if it shows a
     /// later incarnation of the known directory.
     /// </summary>
-    internal Member WithStamp(in DirectoryStamp said) =>
-        IsChangedBy(said) ? this with { Identity = said.Directory, Incarnation = said.Incarnation } : this;
+    internal Member WithStamp(in DirectoryStamp stamp) =>
+        IsChangedBy(stamp) ? this with { Identity = stamp.Directory, Incarnation = stamp.Incarnation } : this;
 
     /// <summary>Whether <see cref="WithStamp"/> changes the member.</summary>
-    internal bool IsChangedBy(in DirectoryStamp said) =>
-        Identity.IsNone ? !said.Directory.IsNone : said.Directory == Identity && said.Incarnation.Starts > Incarnation.Starts;
+    internal bool IsChangedBy(in DirectoryStamp stamp) =>
+        Identity.IsNone ? !stamp.Directory.IsNone : stamp.Directory == Identity && stamp.Incarnation.Starts > Incarnation.Starts;
 
     internal bool IsTransitional => Role is MembershipRole.Joining or MembershipRole.Leaving or MembershipRole.Demoting;
 }

@@ -30,7 +30,7 @@ internal static class MembershipChanges
             if (change.Node.IsNone || !Enum.IsDefined(change.Target) || !named.Add(change.Node)) return MembershipStatus.Malformed;
             bool isMember = members.TryGetValue(change.Node, out Member member);
             if (!isMember && change.Target != MembershipTarget.Learner) return MembershipStatus.NotMember;
-            if (change.NewDirectory is { } said) member = OnNewDirectory(member, said);
+            if (change.NewDirectory is { } stamp) member = OnNewDirectory(member, stamp);
             removed.Remove(change.Node);
             if (change is { Target: MembershipTarget.Removed, StaysOut: true }) removed.Add(change.Node);
             if (!isMember) members.Add(change.Node, new Member(change.Node, MembershipRole.Learner, Attributes: change.Attributes, Address: change.Address));
@@ -51,10 +51,10 @@ internal static class MembershipChanges
         return MembershipStatus.Proposed;
     }
 
-    private static Member OnNewDirectory(in Member member, in DirectoryStamp said) => member with
+    private static Member OnNewDirectory(in Member member, in DirectoryStamp stamp) => member with
     {
-        Identity = said.Directory,
-        Incarnation = said.Incarnation,
+        Identity = stamp.Directory,
+        Incarnation = stamp.Incarnation,
         Attributes = member.IsVoter ? member.Attributes | MemberAttributes.Replacing : member.Attributes,
     };
 

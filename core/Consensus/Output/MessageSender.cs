@@ -26,7 +26,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
     /// term, so the encoded bytes stay valid.
     /// </summary>
     private AppendRequest _framed;
-    private DirectoryStamp _saidOfDirectory;
+    private DirectoryStamp _sentStamp;
 
     /// <summary>Sends everything in the outbox, in order.</summary>
     public void Send(Outbox outbox) => outbox.SendAll(this);
@@ -75,7 +75,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
 
         if (!raft.Membership.IsMember(to)) addresses?.Keep(to);
         ref readonly DirectoryStamp stamp = ref raft.Stamp;
-        if (stamp != _saidOfDirectory) network.SetDirectory(_saidOfDirectory = stamp);
+        if (stamp != _sentStamp) network.SetDirectory(_sentStamp = stamp);
         if (message is Heartbeat { Round: not 0 } or HeartbeatResponse) network.SendAhead(to, _frame.WrittenSpan);
         else network.Send(to, _frame.WrittenSpan);
     }

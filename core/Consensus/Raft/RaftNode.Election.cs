@@ -35,7 +35,7 @@ public sealed partial class RaftNode
     /// <summary>For diagnostics: whether this node is asking for pre-votes, and the peer last responded from an empty data directory.</summary>
     public bool IsWiped(NodeId peer) =>
         Role == Role.PreCandidate && !Membership.IdentityOf(peer).IsNone
-        && StampOf(peer) is { Directory.IsNone: false, History.IsFormed: false } said && !IsKnownAs(peer, said.Directory);
+        && StampOf(peer) is { Directory.IsNone: false, History.IsFormed: false } reported && !IsKnownAs(peer, reported.Directory);
 
     public void OnPreVoteRequest(NodeId from, in PreVoteRequest request, TimeSpan now)
     {

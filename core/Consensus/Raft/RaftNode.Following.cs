@@ -36,7 +36,7 @@ public sealed partial class RaftNode
 
         if (!TryFollow(from, request.Term, now)) return;
         _match.OnRound(Term, request.Round);
-        _state.Commitment.OnTold(Term, request.CommitIndex);
+        _state.Commitment.OnLeaderCommit(Term, request.CommitIndex);
         AppendCheckResult decision = AppendRules.Classify(_state, new(AgreedIndex, IsAbandoned, MayLackData), from, request.Previous, entries);
         switch (decision.Outcome)
         {

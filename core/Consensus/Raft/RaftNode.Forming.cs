@@ -28,16 +28,16 @@ public sealed partial class RaftNode
     /// </summary>
     internal void OnInvited(NodeId node) => _otherCluster.OnInvited(node);
 
-    private void OnHistoryHeard(NodeId from, in HistoryId said)
+    private void OnHistoryReceived(NodeId from, in HistoryId reported)
     {
         if (History.IsNone)
         {
-            _hasRestoredPeer |= IsWitness && said is { Backup: not 0, IsFormed: false };
-            if (said.IsFormed) _formedPeers.Add(from);
+            _hasRestoredPeer |= IsWitness && reported is { Backup: not 0, IsFormed: false };
+            if (reported.IsFormed) _formedPeers.Add(from);
             else _formedPeers.Remove(from);
         }
 
-        if (_otherCluster.OnHeard(from, said, History, isKnown: !Membership.IdentityOf(from).IsNone)) ReportStanding();
+        if (_otherCluster.OnHistoryReceived(from, reported, History, isKnown: !Membership.IdentityOf(from).IsNone)) ReportStanding();
     }
 
     private void ReportWaitingForMembers()

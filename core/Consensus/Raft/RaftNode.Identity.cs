@@ -122,7 +122,7 @@ public sealed partial class RaftNode
     public bool Admits(NodeId from, in DirectoryStamp sender, Incarnation answering, MessageKind kind, TimeSpan now)
     {
         _state.AdvanceTo(now);
-        OnHistoryHeard(from, sender.History);
+        OnHistoryReceived(from, sender.History);
         bool isResponse = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.IncarnationOf(from, sender.Directory) : Incarnation.None;
         SenderCheckResult decision = Gate.CheckSender(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
@@ -140,8 +140,8 @@ public sealed partial class RaftNode
     {
         if (decision == SenderCheckResult.EarlierIncarnation && kind != MessageKind.IdentityNotice)
         {
-            Incarnation heard = Gate.IncarnationOf(from, sender.Directory);
-            Incarnation incarnation = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
+            Incarnation lastSeen = Gate.IncarnationOf(from, sender.Directory);
+            Incarnation incarnation = sender.Continues(lastSeen) ? Membership.FindOrDefault(from).Incarnation : lastSeen;
             Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, incarnation, _state.Committed));
 
             // The peer now runs on a copy of its data directory, which may lack entries that it acknowledged.
@@ -169,7 +169,7 @@ public sealed partial class RaftNode
     {
         _state.AdvanceTo(now);
         Gate.OnHandshake(from, sender.Incarnation.Level);
-        OnHistoryHeard(from, sender.History);
+        OnHistoryReceived(from, sender.History);
     }
 
     /// <summary>The standing of the data directory that a member has been running on since the given time, as far as this leader knows.</summary>

@@ -111,11 +111,11 @@ internal sealed class RecoveryReports
     /// Records a member's response to a request. A report from before the request, from any incarnation, says nothing about the member's current state. But the
     /// end of its log from before a disk corruption is remembered, because the nodes do not give up those entries by themselves (Y3).
     /// </summary>
-    public void Add(NodeId node, long question, in RecoveryNotice said)
+    public void Add(NodeId node, long question, in RecoveryNotice notice)
     {
         if (question > RequestNumber || (_reports.TryGetValue(node, out Report known) && known.Question > question)) return;
-        LogPosition held = said.Reason == RecoveryReason.Damaged && known.Held > said.Last ? known.Held : said.Last;
-        _reports[node] = new Report(question, said.Last, held, said.Reason, said.KnowsLeader, said.MayLead);
+        LogPosition held = notice.Reason == RecoveryReason.Damaged && known.Held > notice.Last ? known.Held : notice.Last;
+        _reports[node] = new Report(question, notice.Last, held, notice.Reason, notice.KnowsLeader, notice.MayLead);
     }
 
     /// <summary>
@@ -175,7 +175,7 @@ internal sealed class RecoveryReports
     /// to lead.
     /// </summary>
     public NodeId[] FindMissingBeyond(LogPosition last, Membership membership) =>
-        [.. _reports.Where(said => said.Value.Held > last && IsSilent(said.Value) && membership.IsMember(said.Key)).Select(said => said.Key).Order()];
+        [.. _reports.Where(notice => notice.Value.Held > last && IsSilent(notice.Value) && membership.IsMember(notice.Key)).Select(notice => notice.Key).Order()];
 
     private bool HasResponded(NodeId node, out RecoveryReason reason)
     {

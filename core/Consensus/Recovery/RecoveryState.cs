@@ -12,8 +12,8 @@ internal sealed class RecoveryState
     private long _term;
     private long _termAtStart;
     private long? _target;
-    private int _toldStages;
-    private NodeId[] _missingTold = [];
+    private int _reportedStages;
+    private NodeId[] _reportedMissing = [];
 
     /// <summary>Why the node may have lost data that it acknowledged, or none if it has not.</summary>
     public RecoveryReason Reason { get; private set; }
@@ -99,16 +99,16 @@ internal sealed class RecoveryState
     /// <summary>Records that a stage is being reported. Returns false if it has been reported before.</summary>
     public bool TryMarkReported(RecoveryStage stage)
     {
-        int before = _toldStages;
-        _toldStages |= 1 << (int)stage;
-        return before != _toldStages;
+        int before = _reportedStages;
+        _reportedStages |= 1 << (int)stage;
+        return before != _reportedStages;
     }
 
     /// <summary>Records which missing members are being reported. Returns false if they are the ones that were reported last.</summary>
     public bool TryMarkReported(NodeId[] missing)
     {
-        bool isNews = !missing.AsSpan().SequenceEqual(_missingTold);
-        _missingTold = missing;
+        bool isNews = !missing.AsSpan().SequenceEqual(_reportedMissing);
+        _reportedMissing = missing;
         return isNews;
     }
 

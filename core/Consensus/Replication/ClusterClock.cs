@@ -11,7 +11,7 @@ namespace DEngine.Core.Replication;
 /// <param name="start">The monotonic time at which the node started.</param>
 internal sealed class ClusterClock(TimeSpan start)
 {
-    private TimeSpan _heardAt = start;
+    private TimeSpan _receivedAt = start;
 
     /// <summary>The term of the leader that is followed.</summary>
     public long Term { get; private set; }
@@ -36,8 +36,8 @@ internal sealed class ClusterClock(TimeSpan start)
     /// <summary>The time to stamp the next entry with, in whole milliseconds.</summary>
     public TimeSpan Stamp(TimeSpan now)
     {
-        Invariant.Holds(now >= _heardAt, "the monotonic clock never goes backward", now, _heardAt);
-        TimeSpan passed = now - _heardAt;
+        Invariant.Holds(now >= _receivedAt, "the monotonic clock never goes backward", now, _receivedAt);
+        TimeSpan passed = now - _receivedAt;
         TimeSpan stamp = Newest + new TimeSpan(passed.Ticks - (passed.Ticks % TimeSpan.TicksPerMillisecond));
 
         // A faulty machine may have advanced the time to its maximum. The time then stops there, and the cluster keeps running.
@@ -47,7 +47,7 @@ internal sealed class ClusterClock(TimeSpan start)
     private void Set(TimeSpan time, TimeSpan now)
     {
         // If the time equals this node's own stamp, the fraction of a millisecond that was rounded off counts toward the next stamp.
-        _heardAt = time == Stamp(now) ? _heardAt + (time - Newest) : now;
+        _receivedAt = time == Stamp(now) ? _receivedAt + (time - Newest) : now;
         Newest = time;
     }
 }

@@ -11,7 +11,7 @@ namespace DEngine.Core.Replication;
 /// <param name="isKnown">See <see cref="IsKnown"/>.</param>
 internal sealed class Commitment(long index, bool isKnown = true)
 {
-    private (long Term, long Index) _told;
+    private (long Term, long Index) _leaderCommit;
     private long _shownFrom;
 
     /// <summary>The highest index that is known to be committed.</summary>
@@ -59,7 +59,7 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// index that this leader has announced, even if this node's log has not reached it.
     /// </summary>
     /// <param name="term">The leader's term.</param>
-    public void OnCommittedInTerm(long term) => (IsKnown, _shownFrom) = (true, _told.Term == term ? Math.Max(Index, _told.Index) : Index);
+    public void OnCommittedInTerm(long term) => (IsKnown, _shownFrom) = (true, _leaderCommit.Term == term ? Math.Max(Index, _leaderCommit.Index) : Index);
 
     /// <summary>Whether a state may be served to readers, because it is at least roughly as new as what the node served before it restarted (R8).</summary>
     /// <param name="appliedIndex">The index up to which the state has been applied.</param>
@@ -69,7 +69,7 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// Records the commit index that a term's leader has announced, which may be beyond this node's log. The values from earlier leaders are discarded, because
     /// an accepted data loss may have given up those entries.
     /// </summary>
-    public void OnTold(long term, long leaderIndex) => _told = (term, _told.Term == term ? Math.Max(_told.Index, leaderIndex) : leaderIndex);
+    public void OnLeaderCommit(long term, long leaderIndex) => _leaderCommit = (term, _leaderCommit.Term == term ? Math.Max(_leaderCommit.Index, leaderIndex) : leaderIndex);
 
     /// <summary>Advances a follower's commit index. The leader must have committed that index, and this log must match the leader's up to it.</summary>
     public void Follow(long index) => Index = Math.Max(Index, index);

@@ -22,7 +22,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     private const int OpenQuestionsMax = 64;
 
     private readonly List<Question> _openQuestions = [];
-    private TimeSpan _heardAt;
+    private TimeSpan _lastContactAt;
     private int _waitGrowth = 1;
     private long _sentEnd;
 
@@ -71,7 +71,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     public void OnAsked(TimeSpan now)
     {
         Invariant.Holds(IsQuestionDue, "the query for a peer's offset is sent only when it is due");
-        (IsQuestionDue, _hasAskedSinceRepeat, _heardAt) = (false, true, now);
+        (IsQuestionDue, _hasAskedSinceRepeat, _lastContactAt) = (false, true, now);
         if (_openQuestions.Count == OpenQuestionsMax) _openQuestions.RemoveAt(0);
         _openQuestions.Add(new Question(Next, _sentEnd));
     }
@@ -104,7 +104,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// </summary>
     public void AskIfSilent(TimeSpan now, TimeSpan patience)
     {
-        if (IsQuestionDue || now - _heardAt < patience * _waitGrowth) return;
+        if (IsQuestionDue || now - _lastContactAt < patience * _waitGrowth) return;
         _waitGrowth = Math.Min(_waitGrowth * 2, WaitGrowthMax);
         IsQuestionDue = true;
     }
@@ -124,13 +124,13 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
             (_repeatedFrom, _hasAskedSinceRepeat) = (offset, false);
         }
 
-        (Confirmed, Next, _sentEnd, _readEnd, _heardAt, IsAsking) = (offset, offset, offset, offset, now, false);
+        (Confirmed, Next, _sentEnd, _readEnd, _lastContactAt, IsAsking) = (offset, offset, offset, offset, now, false);
     }
 
     private void Advance(long offset, TimeSpan now)
     {
         Pace.Add(offset - Confirmed);
-        (Confirmed, Next, _heardAt, _waitGrowth) = (offset, Math.Max(Next, offset), now, 1);
+        (Confirmed, Next, _lastContactAt, _waitGrowth) = (offset, Math.Max(Next, offset), now, 1);
 
         // Bytes that were sent after these queries have arrived, so the responses to the queries have arrived or are lost.
         while (_openQuestions is [var oldest, ..] && oldest.SentEnd < offset) _openQuestions.RemoveAt(0);
@@ -146,12 +146,12 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         }
         else if (Next > Confirmed)
         {
-            _heardAt = now;
+            _lastContactAt = now;
             RepeatLostBytes();
         }
         else if (Confirmed == Snapshot.Bytes)
         {
-            (RestoreSteps, _heardAt) = (RestoreSteps + 1, now);
+            (RestoreSteps, _lastContactAt) = (RestoreSteps + 1, now);
         }
     }
 

@@ -106,7 +106,7 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     public bool RecordVoterDate(NodeId voter, long dateMs) => RecordDate(voter, dateMs, _votesRequestedAt);
 
     /// <summary>Records a date that a member read after <paramref name="askedAt"/>, and returns whether it is the first from that member.</summary>
-    public bool RecordDate(NodeId member, long dateMs, TimeSpan askedAt) => dateMs != 0 && _voterDates.OnHeard(member, dateMs, askedAt, state.Now);
+    public bool RecordDate(NodeId member, long dateMs, TimeSpan askedAt) => dateMs != 0 && _voterDates.OnDateReceived(member, dateMs, askedAt, state.Now);
 
     /// <summary>
     /// Nodes that know feature level 0.4 exchange dates before the cluster reaches that level, so that its first entry can record the median.

@@ -26,7 +26,7 @@ internal sealed class VoterDates
 
     /// <summary>Records a member's clock, which the member read at some time between <paramref name="askedAt"/> and <paramref name="now"/>.</summary>
     /// <returns>Whether this is the first reading of that member.</returns>
-    public bool OnHeard(NodeId member, long dateMs, TimeSpan askedAt, TimeSpan now)
+    public bool OnDateReceived(NodeId member, long dateMs, TimeSpan askedAt, TimeSpan now)
     {
         var reading = new Reading(member, dateMs, askedAt, now);
         int index = IndexOf(member);
@@ -55,8 +55,8 @@ internal sealed class VoterDates
         _dates.Clear();
         foreach (NodeId voter in voters)
         {
-            long? heardMs = voter == self ? ownMs : IndexOf(voter) is >= 0 and var index ? _readings[index].DateMsAt(now, preferredMs) : null;
-            if ((heardMs ?? recordedMs) is { } dateMs) _dates.Add(dateMs);
+            long? reportedMs = voter == self ? ownMs : IndexOf(voter) is >= 0 and var index ? _readings[index].DateMsAt(now, preferredMs) : null;
+            if ((reportedMs ?? recordedMs) is { } dateMs) _dates.Add(dateMs);
         }
 
         if (_dates.Count == 0) return preferredMs;
@@ -74,9 +74,9 @@ internal sealed class VoterDates
         return -1;
     }
 
-    private readonly record struct Reading(NodeId Member, long DateMs, TimeSpan AskedAt, TimeSpan HeardAt)
+    private readonly record struct Reading(NodeId Member, long DateMs, TimeSpan AskedAt, TimeSpan ReceivedAt)
     {
         public long DateMsAt(TimeSpan now, long? preferredMs) =>
-            Math.Clamp(preferredMs ?? 0, DateMs + (long)(now - HeardAt).TotalMilliseconds, DateMs + (long)(now - AskedAt).TotalMilliseconds);
+            Math.Clamp(preferredMs ?? 0, DateMs + (long)(now - ReceivedAt).TotalMilliseconds, DateMs + (long)(now - AskedAt).TotalMilliseconds);
     }
 }

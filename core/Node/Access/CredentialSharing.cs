@@ -27,7 +27,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     private readonly List<CredentialProof> _news = [];
 
     /// <summary>The peers that have been sent every proof except the new ones.</summary>
-    private readonly HashSet<NodeId> _told = [];
+    private readonly HashSet<NodeId> _notifiedPeers = [];
     private TimeSpan _repeatAt;
 
     public CredentialCache Proofs { get; } = new();
@@ -41,7 +41,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     }
 
     /// <summary>Schedules all proofs to be sent to a peer after a handshake, because the peer may have restarted and lost them.</summary>
-    public void OnHandshake(NodeId from) => _told.Remove(from);
+    public void OnHandshake(NodeId from) => _notifiedPeers.Remove(from);
 
     public void OnNotice(NodeId from, ReadOnlySpan<byte> proofs)
     {
@@ -56,21 +56,21 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
         if (now >= _repeatAt)
         {
             Proofs.RemoveEnded(access.State);
-            _told.Clear();
+            _notifiedPeers.Clear();
             _repeatAt = now + RepeatIntervalMin + TimeSpan.FromMilliseconds(Proofs.Count);
         }
 
-        if (raft.Membership.Level >= FeatureLevel.Third) TellPeers();
+        if (raft.Membership.Level >= FeatureLevel.Third) NotifyPeers();
         _news.Clear();
     }
 
-    private void TellPeers()
+    private void NotifyPeers()
     {
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id == raft.Id || member.IsWitness) continue;
-            if (!network.IsConnected(member.Id)) _told.Remove(member.Id);
-            else if (_told.Add(member.Id)) Send(member.Id, Proofs.All.OrderBy(static proof => (proof.LoginId, proof.Id)));
+            if (!network.IsConnected(member.Id)) _notifiedPeers.Remove(member.Id);
+            else if (_notifiedPeers.Add(member.Id)) Send(member.Id, Proofs.All.OrderBy(static proof => (proof.LoginId, proof.Id)));
             else if (_news.Count > 0) Send(member.Id, _news);
         }
     }

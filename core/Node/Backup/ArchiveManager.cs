@@ -30,8 +30,8 @@ internal sealed class ArchiveManager(RaftNode raft, ArchiveWriter writer, Messag
 
     /// <summary>The time since which only the archive has been keeping entries in the log, or null if it keeps none.</summary>
     private TimeSpan? _holdingSince;
-    private ArchiveNotice _told;
-    private TimeSpan _tellAgainAt;
+    private ArchiveNotice _lastNotice;
+    private TimeSpan _resendAt;
 
     public ArchiveWriter Writer => writer;
 
@@ -62,7 +62,7 @@ internal sealed class ArchiveManager(RaftNode raft, ArchiveWriter writer, Messag
     {
         // After an accepted data loss, the same indexes refer to different entries.
         if (_progress.Tip is { } known && !known.History.IsOf(raft.MembershipAt(appliedIndex).History)) (_progress.Tip, _progress.RestorableIndex) = (null, 0);
-        if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
+        if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) SendNotice(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
         long lastWrite = writer.LastWrite.Index;
         UnarchivedIndex = RestorableIndex < lastWrite && writer.IsResponsible ? lastWrite : 0;
         if (RestorableIndex >= lastWrite) (_restorableAt, _waiting, _idle) = (now, null, (lastWrite, appliedIndex));
@@ -110,10 +110,10 @@ internal sealed class ArchiveManager(RaftNode raft, ArchiveWriter writer, Messag
         if (now - (raft.ClusterTimeAt(now) - _waiting?.Stamp) is { } writtenAt && writtenAt < _restorableAt) _restorableAt = writtenAt;
     }
 
-    private void Tell(in ArchiveNotice notice, TimeSpan now)
+    private void SendNotice(in ArchiveNotice notice, TimeSpan now)
     {
-        if (notice == _told && now < _tellAgainAt) return;
-        (_told, _tellAgainAt) = (notice, now + options.Pause);
+        if (notice == _lastNotice && now < _resendAt) return;
+        (_lastNotice, _resendAt) = (notice, now + options.Pause);
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id != raft.Id && !member.IsWitness) sender.Send(member.Id, notice);

@@ -171,7 +171,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         Runs.RunAt(now);
         Fulls.BeginTerm();
         _merges.BeginTerm();
-        if (Progress.Tip is { } told && IsForeign(told.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
+        if (Progress.Tip is { } reportedTip && IsForeign(reportedTip.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
     }
 
     private ArchivePoint PresentAt(TimeSpan now)

@@ -84,8 +84,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
             sender.Send(standing.Peer, new DigestNotice(raft.Term, index, digest, ByMajority: index <= ConfirmedIndex));
 
             // Both may have forgotten the index at which the peer first differed. Digests are chains, so it also differs at the confirmed index.
-            if (IsOdd(standing)) TellMajority(standing.Peer, standing.DiffersFrom);
-            if (ConfirmedIndex < index) TellMajority(standing.Peer, ConfirmedIndex);
+            if (IsOdd(standing)) SendMajorityDigest(standing.Peer, standing.DiffersFrom);
+            if (ConfirmedIndex < index) SendMajorityDigest(standing.Peer, ConfirmedIndex);
         }
     }
 
@@ -218,7 +218,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         {
             // A peer that has already been notified is notified again at the next comparison, and not after every response.
             bool isNews = ConfirmedIndex > confirmed || (other == standing && !wasOdd);
-            if (isNews && IsOdd(other)) TellMajority(other.Peer, other.DiffersFrom);
+            if (isNews && IsOdd(other)) SendMajorityDigest(other.Peer, other.DiffersFrom);
         }
     }
 
@@ -258,7 +258,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// <summary>Returns whether a peer has a different digest at an index where a majority is known to have the leader's.</summary>
     private bool IsOdd(PeerDigestStatus standing) => standing.DiffersFrom > 0 && standing.DiffersFrom <= ConfirmedIndex;
 
-    private void TellMajority(NodeId peer, long index)
+    private void SendMajorityDigest(NodeId peer, long index)
     {
         if (applier.TryGetDigest(index, out ulong digest)) sender.Send(peer, new DigestNotice(raft.Term, index, digest, ByMajority: true));
     }

@@ -26,5 +26,5 @@ internal sealed class DigestPoll
 
     /// <summary>Returns whether a majority of the voters has reported this digest.</summary>
     public bool IsMajority(Membership membership, ulong digest) =>
-        membership.IsQuorum(voter => _digests.TryGetValue(voter, out ulong said) && said == digest);
+        membership.IsQuorum(voter => _digests.TryGetValue(voter, out ulong reported) && reported == digest);
 }

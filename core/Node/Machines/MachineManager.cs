@@ -339,10 +339,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         (_nextTickAt, set.NeedsAttention) = (now + options.Raft.HeartbeatInterval, false);
 
         // A node that is replaying its log would respond to events that the cluster has long moved past.
-        bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
+        bool mayPropose = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
         set.SetDevelopmentDirectory(_edits.Directory);
-        if (maySpeak) _edits.Tick();
-        if (maySpeak) Announce(now);
+        if (mayPropose) _edits.Tick();
+        if (mayPropose) Announce(now);
         RejectsGrowth = false;
         foreach (Replica replica in set.Replicas)
         {
@@ -354,16 +354,16 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             care.Source.Tick(now);
             care.Transfer.Tick(applied.Index, now);
             BeginJob(replica, care, applied, now);
-            if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
+            if (mayPropose && NextWord(replica, care, now) is { } word && (word != care.LastProposed || now >= care.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
-                care.Repeats = word == care.Said && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
-                (care.Said, care.SayAgainAt) = (word, now + (RetryInterval * (1 << care.Repeats)));
+                care.Repeats = word == care.LastProposed && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
+                (care.LastProposed, care.RetryAt) = (word, now + (RetryInterval * (1 << care.Repeats)));
                 submit(word.ToBytes());
             }
         }
 
-        TellLoneHalt(now);
+        ReportLoneHalt(now);
         set.DeliverEvents(_observer);
     }
 
@@ -467,7 +467,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>
     /// Reports a change of the <see cref="LoneHalt"/>. This happens before the reads of the pass get their responses, so a probe that has caught up sees it.
     /// </summary>
-    private void TellLoneHalt(TimeSpan now)
+    private void ReportLoneHalt(TimeSpan now)
     {
         _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
         LoneHalt? found = _halts.FindLoneHalt(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
@@ -577,11 +577,11 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         /// <summary>Null unless the state machine is durable.</summary>
         public MachineDirectoryManager? Files => files;
 
-        public MachineControl? Said { get; set; }
+        public MachineControl? LastProposed { get; set; }
 
         public int Repeats { get; set; }
 
-        public TimeSpan SayAgainAt { get; set; }
+        public TimeSpan RetryAt { get; set; }
 
         public TimeSpan JobBegunAt { get; set; }
 

@@ -33,7 +33,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
     public void Tick(long appliedIndex, TimeSpan now)
     {
-        if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _timeout) _fetch = null;
+        if (!replica.WantsPeerState || now - _fetch?.LastContactAt > 3 * _timeout) _fetch = null;
 
         // A peer whose disk hangs responds forever that it is serializing its state. A peer with a large state does the same for a while, so the next peer gets
         // twice the time.
@@ -45,7 +45,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         if (replica.IsRunning && now - _nextFetchAt > _timeout * (1 << PausesDoubledMax)) _fetches = 0;
         if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
         {
-            _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, HeardAt = now, AdvancedAt = now };
+            _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, LastContactAt = now, AdvancedAt = now };
             _nextFetchAt = now + (_timeout / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
         }
 
@@ -55,7 +55,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public void OnChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
         if (_fetch is not { Appending: null } fetch || from != fetch.Source) return;
-        fetch.HeardAt = now;
+        fetch.LastContactAt = now;
 
         // The source is still serializing its state.
         if (chunk.Last.Index == 0) fetch.AdvancedAt = now;
@@ -90,7 +90,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public bool OnAppended(MachineJob.Append job, TimeSpan now)
     {
         if (_fetch is not { } fetch || job != fetch.Appending) return false;
-        (fetch.Appending, fetch.HeardAt) = (null, now);
+        (fetch.Appending, fetch.LastContactAt) = (null, now);
         if (job.Failure is null) GoOn(fetch, now);
         else _fetch = null;
         return true;
@@ -148,7 +148,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
         public TimeSpan BegunAt { get; init; }
 
-        public TimeSpan HeardAt { get; set; }
+        public TimeSpan LastContactAt { get; set; }
 
         /// <summary>When the awaited chunk was first requested.</summary>
         public TimeSpan AdvancedAt { get; set; }

@@ -20,24 +20,24 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
     /// Called when a node responds to a heartbeat from a directory that does not count as the member's, even if the response only reports a later term.
     /// </summary>
     /// <param name="from">The node.</param>
-    /// <param name="said">What the node reports about its directory.</param>
+    /// <param name="stamp">What the node reports about its directory.</param>
     /// <param name="responding">The incarnation of the process that is currently connected with that ID.</param>
     /// <param name="now">The time of arrival.</param>
-    public void OnRejectedResponse(NodeId from, in DirectoryStamp said, Incarnation responding, TimeSpan now)
+    public void OnRejectedResponse(NodeId from, in DirectoryStamp stamp, Incarnation responding, TimeSpan now)
     {
         if (options.ReplaceEmptyAfter == TimeSpan.Zero || !raft.IsLeader || raft.ProgressOf(from) is not { IsReplaced: true } peer) return;
-        if (!said.History.IsNone || said.Incarnation != responding || !IsAtItsAddress(from)) return;
-        NodeIdentity directory = said.Directory, known = raft.Membership.IdentityOf(from);
+        if (!stamp.History.IsNone || stamp.Incarnation != responding || !IsAtItsAddress(from)) return;
+        NodeIdentity directory = stamp.Directory, known = raft.Membership.IdentityOf(from);
         if (known.IsNone || known == directory) return;
-        int at = _sightings.FindIndex(seen => seen.Peer == peer && seen.Said.Directory == directory && IsCurrent(seen, now));
+        int at = _sightings.FindIndex(seen => seen.Peer == peer && seen.Stamp.Directory == directory && IsCurrent(seen, now));
         if (at >= 0)
         {
-            _sightings[at] = _sightings[at] with { Said = said, Latest = now };
+            _sightings[at] = _sightings[at] with { Stamp = stamp, Latest = now };
             return;
         }
 
         _sightings.RemoveAll(seen => seen.Peer.Id == from);
-        _sightings.Add(new Sighting(peer, said, Since: now, Latest: now));
+        _sightings.Add(new Sighting(peer, stamp, Since: now, Latest: now));
         raft.Effects.Events.Add(new EmptyMemberFound(from, options.ReplaceEmptyAfter, raft.Membership.Level));
     }
 
@@ -54,7 +54,7 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
 
         foreach (Sighting seen in _sightings)
         {
-            if (mayBegin && IsDue(seen, now)) Propose(new MembershipChange(seen.Peer.Id, MembershipTarget.Learner) { NewDirectory = seen.Said }, now);
+            if (mayBegin && IsDue(seen, now)) Propose(new MembershipChange(seen.Peer.Id, MembershipTarget.Learner) { NewDirectory = seen.Stamp }, now);
         }
     }
 
@@ -73,8 +73,8 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
         Membership members = raft.Membership;
         bool isEmptyForLong = seen.Latest - seen.Since >= options.ReplaceEmptyAfter && now - seen.Latest <= options.HeartbeatInterval;
         bool isItsTurn = members.Replacing.IsNone || members.Replacing == seen.Peer.Id;
-        bool knowsMark = members.Level >= FeatureLevel.Fifth && seen.Said.Incarnation.Level >= members.Level;
-        return isEmptyForLong && isItsTurn && knowsMark && raft.StampOf(seen.Peer.Id) == seen.Said && HasHealthyMajority(now);
+        bool knowsMark = members.Level >= FeatureLevel.Fifth && seen.Stamp.Incarnation.Level >= members.Level;
+        return isEmptyForLong && isItsTurn && knowsMark && raft.StampOf(seen.Peer.Id) == seen.Stamp && HasHealthyMajority(now);
     }
 
     private bool HasHealthyMajority(TimeSpan now) => raft.Membership.IsQuorum(voter =>
@@ -95,5 +95,5 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
             raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before) { IsReplacement = true });
     }
 
-    private readonly record struct Sighting(PeerProgress Peer, DirectoryStamp Said, TimeSpan Since, TimeSpan Latest);
+    private readonly record struct Sighting(PeerProgress Peer, DirectoryStamp Stamp, TimeSpan Since, TimeSpan Latest);
 }

@@ -55,7 +55,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
     {
         NodeId node = adminRequest.Node;
         Member? known = raft.Membership.Find(node);
-        if (known is not null && adminRequest.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
+        if (known is not null && adminRequest.Address is null) return HasResponded(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
         if (known is { Address: var present } && adminRequest.Address == present) return Done;
 
         // A migrated log has no addresses, so the directory distinguishes a restarting learner from another node with the same ID.
@@ -100,7 +100,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
             if (member.IsVoter) continue;
             if (member.Attributes.HasFlag(MemberAttributes.ReadOnly)) return new OrderAnswer(OrderStatus.ReadOnly, node);
             if (raft.IsOutdated(node)) return Outdated(node);
-            if (!IsHeard(node)) return new OrderAnswer(OrderStatus.NotHeard, node);
+            if (!HasResponded(node)) return new OrderAnswer(OrderStatus.NotHeard, node);
             if (!raft.HasCaughtUp(node)) return new OrderAnswer(OrderStatus.NotCaughtUp, node);
             changes.Add(new MembershipChange(node, MembershipTarget.Voter));
         }
@@ -108,7 +108,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         if (changes.Count == 0) return Done;
         if (MembershipChanges.Apply(raft.Membership, [.. changes], out Membership next) == MembershipStatus.NoVoterLeft)
             return new OrderAnswer(OrderStatus.LastVoter);
-        if (!next.IsQuorum(IsHeard)) return new OrderAnswer(OrderStatus.NoQuorum);
+        if (!next.IsQuorum(HasResponded)) return new OrderAnswer(OrderStatus.NoQuorum);
 
         // The next leader continues the request. If no current voter remains, this node leads through the change and then transfers leadership.
         if (!adminRequest.Removed.Contains(raft.Id)) return Propose(adminRequest, [.. changes], now);
@@ -135,14 +135,14 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
     /// <returns>Begun, or Busy while the transfer has to wait, or null if no voter can take over.</returns>
     private OrderStatus? HandOver(Func<NodeId, bool> mayLead, TimeSpan now)
     {
-        if (raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is not { IsNone: false } successor) return null;
+        if (raft.FindSuccessor(voter => mayLead(voter) && HasResponded(voter)) is not { IsNone: false } successor) return null;
 
         // The first voter to confirm the round need not be the best. A fitter one either confirms it too, or soon counts as unreachable.
         if (raft.HasFitterSuccessor(successor, mayLead) || !services.EndAll(now)) return OrderStatus.Busy;
         return raft.TransferLeadership(successor, now) ? OrderStatus.Begun : null;
     }
 
-    private bool IsHeard(NodeId member) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } peer && peer.ConfirmedRound >= Round);
+    private bool HasResponded(NodeId member) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } peer && peer.ConfirmedRound >= Round);
 
     private OrderAnswer Propose(MemberOrder adminRequest, MembershipChange[] changes, TimeSpan now)
     {

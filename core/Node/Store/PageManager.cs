@@ -46,11 +46,11 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
 
     /// <summary>The last entry for which a value could not be read.</summary>
     private long _failedIndex;
-    private ValueWait _toldWait;
+    private ValueWait _reportedWait;
 
     /// <summary>The last corruption that was logged, or null if there was none or its end has been logged.</summary>
     private string? _reportedCorruption;
-    private TimeSpan _nextTellAt;
+    private TimeSpan _nextReportAt;
     private bool _hasRepairedDuringFetch;
     private TimeSpan _corruptedSince;
     private TimeSpan _corruptionEndedAt = TimeSpan.MinValue;
@@ -178,14 +178,14 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         // The state has been replaced, or the value could be read after all.
         if (corruption is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
         IsCorrupted = corruption is not null;
-        TellWait();
+        ReportWait();
         bool hasChanged = _reportedCorruption is not null != IsCorrupted;
         if (hasChanged) OnCorruptionChanged(corruption, now);
 
         // When one corrupted value is gone, the next one is logged, so that an operator can give them up one by one.
-        if (hasChanged || (corruption != _reportedCorruption && now >= _nextTellAt))
+        if (hasChanged || (corruption != _reportedCorruption && now >= _nextReportAt))
         {
-            (_reportedCorruption, _nextTellAt) = (corruption, now + options.ElectionTimeoutMin);
+            (_reportedCorruption, _nextReportAt) = (corruption, now + options.ElectionTimeoutMin);
             ports.Observer.OnEvent(new PagesDamaged(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayPass });
         }
 
@@ -220,13 +220,13 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
-    private void TellWait()
+    private void ReportWait()
     {
         ValueWait wait = !LacksValueForEntry ? ValueWait.None : IsCorrupted && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
 
         // A value that a peer has supplied needs no further fetch, which would otherwise reset the count.
         if (wait == ValueWait.None) _failedFetches = 0;
-        if (wait != _toldWait) ports.Observer.OnEvent(new ValueWaitChanged(_toldWait = wait));
+        if (wait != _reportedWait) ports.Observer.OnEvent(new ValueWaitChanged(_reportedWait = wait));
     }
 
     private void OnCorruptionChanged(string? corruption, TimeSpan now)

@@ -40,7 +40,7 @@ public sealed partial class ClientRouter
     {
         if (connection != _connection) return false;
         bool isKnown = _readsById.TryGetValue(id, out LinkedListNode<PendingRead>? node);
-        Heard(ProofOf(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
+        OnContact(ProofOf(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
         if (!isKnown) return false;
         PendingRead read = node!.Value;
         read.PutOffs = 0;
@@ -69,7 +69,7 @@ public sealed partial class ClientRouter
     internal void OnReadThrottled(long connection, ulong id, TimeSpan now)
     {
         if (connection != _connection) return;
-        Heard(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
+        OnContact(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
         if (_readsById.GetValueOrDefault(id)?.Value is not { } read) return;
         read.SentAt = null;
         read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.PutOffs++, PutOffDoublingsMax)));

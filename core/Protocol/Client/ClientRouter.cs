@@ -25,7 +25,7 @@ public sealed partial class ClientRouter
     private long _connection;
     private int _payloadBytesMax;
     private TimeSpan _connectedAt;
-    private TimeSpan _lastHeard;
+    private TimeSpan _lastContactAt;
     private TimeSpan _lastServed;
     private TimeSpan? _leaderlessSince;
     private TimeSpan? _probeAt;
@@ -111,7 +111,7 @@ public sealed partial class ClientRouter
         _directory = NodeIdentity.None;
         Node = node;
         _connectedAt = now;
-        _lastHeard = now;
+        _lastContactAt = now;
         _leaderlessSince = null;
         _session.OnLeaderKnown(now);
         _session.Tick(now);
@@ -202,7 +202,7 @@ public sealed partial class ClientRouter
     public void OnResult(long connection, ulong attempt, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         if (connection != _connection) return;
-        Heard(ProofOf(status), now);
+        OnContact(ProofOf(status), now);
         if (!leader.IsNone) _leader = leader;
         _pendingAttempts.Remove(attempt);
         _session.OnResult(attempt, status, reply, now);
@@ -249,9 +249,9 @@ public sealed partial class ClientRouter
         _ => throw new InvariantViolationException($"unknown command status {status}"),
     };
 
-    private void Heard(bool? foundLeader, TimeSpan now)
+    private void OnContact(bool? foundLeader, TimeSpan now)
     {
-        _lastHeard = now;
+        _lastContactAt = now;
         _dialer.OnResponse();
         if (foundLeader == true) _home.OnServed();
         if (foundLeader == true) _lastServed = now;
@@ -281,7 +281,7 @@ public sealed partial class ClientRouter
     private TimeSpan LeaveAt()
     {
         TimeSpan at = TimeSpan.MaxValue;
-        if (OldestPendingSentAt() is { } oldest) at = Max(oldest, _lastHeard) + _options.SilenceTimeout;
+        if (OldestPendingSentAt() is { } oldest) at = Max(oldest, _lastContactAt) + _options.SilenceTimeout;
         return _endpoints > 1 && _leaderlessSince is { } since ? Min(at, since + _options.LeaderlessMax) : at;
     }
 

@@ -66,7 +66,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         // A log file may have reached the archive without this leader's knowledge. So the entries after the leader's own tip count, unless a listing has shown
         // it more.
-        if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.Heard.Term == job.Begun.Term && tip >= seen.Heard.LastListed && tip < _lastForfeited)
+        if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.LastListing.Term == job.Begun.Term && tip >= seen.LastListing.LastListed && tip < _lastForfeited)
             _forfeited.Add(tip + 1);
         if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
         world.Contents.Add(Quantity.ArchiveHistories);
@@ -77,7 +77,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void OnJobResult(SimulatedNode node, ArchiveJob job)
     {
         Seen seen = SeenOf(node);
-        if (job is ArchiveJob.Survey { Failure: null }) seen.Heard = (job.Begun.Term, seen.LastListed);
+        if (job is ArchiveJob.Survey { Failure: null }) seen.LastListing = (job.Begun.Term, seen.LastListed);
     }
 
     /// <summary>Checks the archive after a job has written or deleted files.</summary>
@@ -250,6 +250,6 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         public long LastListed { get; set; }
 
         /// <summary>The term and the <see cref="LastListed"/> value of the last listing whose result the node received.</summary>
-        public (long Term, long LastListed) Heard { get; set; }
+        public (long Term, long LastListed) LastListing { get; set; }
     }
 }

@@ -40,7 +40,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         _asked.Add(new Asked(adminRequest, target, request));
     }
 
-    public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> told)
+    public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> reported)
     {
         if (_asked.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Response is null) is not { } open) return;
         OrderAnswer adminResponse = response.Answer;
@@ -49,7 +49,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         // The node may have abandoned the request, in which case it ignores a late response.
         if (open.AdminRequest is { Result: { Answer.IsFinal: true } result } adminRequest && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
             throw Wrong(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
-        if (told.Exists(happened => happened is JoinFailed) && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
+        if (reported.Exists(happened => happened is JoinFailed) && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
             throw Wrong(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 

@@ -51,14 +51,14 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         }
     }
 
-    public void OnRequest(in OrderRequest request, List<NodeEvent> told, TimeSpan now)
+    public void OnRequest(in OrderRequest request, List<NodeEvent> reported, TimeSpan now)
     {
         if (_response is not { } response) throw new ViolationException($"OPR {raft.Id} does not respond to {request.Order}");
-        if (FindWrong(request, response, told, now) is { } wrong)
+        if (FindWrong(request, response, reported, now) is { } wrong)
             throw new ViolationException($"OPR {raft.Id} responds to {request.Order} with {response.Answer}, {wrong}; the members were {_members}");
     }
 
-    private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> told, TimeSpan now)
+    private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> reported, TimeSpan now)
     {
         (MemberOrder adminRequest, OrderAnswer adminResponse) = (request.Order, response.Answer);
         bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
@@ -77,7 +77,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         (long membersIndex, served.MembersIndex) = (served.MembersIndex, raft.MembershipIndex);
         if (!isKnown) return adminResponse.Status == (request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired) ? null : "without a valid token";
 
-        if (told.Exists(happened => happened is OrderAnswered) != (adminResponse.Status != served.Status)) return "and reports that twice, or not at all";
+        if (reported.Exists(happened => happened is OrderAnswered) != (adminResponse.Status != served.Status)) return "and reports that twice, or not at all";
         served.Status = adminResponse.Status;
         if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
             return adminResponse.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
@@ -96,12 +96,12 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
         // An admin request that lets the leader choose its successor may wait for a voter that is alive, but has yet to confirm the round.
         bool mayAwaitVoter = adminRequest.Kind != OrderKind.Transfer && EndsLeadership(adminRequest)
-            && OtherServers().Any(other => !IsHeard(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
+            && OtherServers().Any(other => !IsInContact(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
         if (adminResponse.Status == OrderStatus.Busy && mayAwaitVoter) return null;
 
         bool isOfOther = adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
         bool isRejected = isOfOther && adminRequest.Kind == OrderKind.JoinSelf && adminResponse.IsFinal && adminResponse.Status != OrderStatus.Done;
-        if (told.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
+        if (reported.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
         if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? adminRequest.Node : NodeId.None)) return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
         return IsTrue(adminRequest, adminResponse, served, now) ? null : "which is incorrect";
@@ -110,7 +110,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     private bool IsTrue(MemberOrder adminRequest, OrderAnswer adminResponse, Served served, TimeSpan now)
     {
         NodeId node = adminResponse.Node;
-        bool IsThere(NodeId voter) => IsHeard(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
+        bool IsThere(NodeId voter) => IsInContact(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
         return (adminResponse.Status, adminRequest.Kind) switch
         {
             (OrderStatus.Begun, _) => IsBegun(adminRequest, served),
@@ -118,9 +118,9 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
             (OrderStatus.Done, OrderKind.StepDown) => adminRequest.Node != raft.Id,
             (OrderStatus.Done, OrderKind.Change) => adminRequest.Promoted.ToArray().All(_members.IsVoter) && adminRequest.Removed.ToArray().All(_members.WasRemoved),
             (OrderStatus.Done, _) =>
-                _members.Find(adminRequest.Node) is { } member && (adminRequest.Address is null ? IsHeard(member.Id, served) : member.Address == adminRequest.Address),
-            (OrderStatus.Busy, not OrderKind.Change) => adminRequest.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsHeard(other, served)),
-            (OrderStatus.NotHeard, OrderKind.Change or OrderKind.Transfer) => _members.IsMember(node) && !IsHeard(node, served),
+                _members.Find(adminRequest.Node) is { } member && (adminRequest.Address is null ? IsInContact(member.Id, served) : member.Address == adminRequest.Address),
+            (OrderStatus.Busy, not OrderKind.Change) => adminRequest.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsInContact(other, served)),
+            (OrderStatus.NotHeard, OrderKind.Change or OrderKind.Transfer) => _members.IsMember(node) && !IsInContact(node, served),
             (OrderStatus.NotHeard, _) => adminRequest.Address is null || served.Reached.Address is null || served.Reached.Address == adminRequest.Address,
             (OrderStatus.NotCaughtUp, OrderKind.Transfer) => raft.ProgressOf(node) is { Counts: false },
             (OrderStatus.NotCaughtUp, _) => !_members.IsVoter(node) && ChangeChecker.Lags(raft, options, node),
@@ -150,15 +150,15 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     private bool IsBegun(MemberOrder adminRequest, Served served)
     {
         NodeId target = raft.TransferTarget;
-        if (!target.IsNone && !IsHeard(target, served)) return false;
+        if (!target.IsNone && !IsInContact(target, served)) return false;
         if (adminRequest.Kind == OrderKind.Transfer) return target == adminRequest.Node;
         if (adminRequest.Kind == OrderKind.Change)
         {
             NodeId[] removed = adminRequest.Removed.ToArray();
-            bool handsOver = removed.Contains(raft.Id) && OtherServers().Except(removed).Any(other => IsHeard(other, served));
+            bool handsOver = removed.Contains(raft.Id) && OtherServers().Except(removed).Any(other => IsInContact(other, served));
             return handsOver != target.IsNone && !removed.Contains(target) && removed.All(node => _members.IsMember(node) || _members.WasRemoved(node))
-                && adminRequest.Promoted.ToArray().All(node => _members.IsVoter(node) || IsHeard(node, served))
-                && ChangeChecker.IsMajority(VotersAfter(adminRequest), voter => IsHeard(voter, served))
+                && adminRequest.Promoted.ToArray().All(node => _members.IsVoter(node) || IsInContact(node, served))
+                && ChangeChecker.IsMajority(VotersAfter(adminRequest), voter => IsInContact(voter, served))
                 && (handsOver || raft.Membership.Voters.SequenceEqual(VotersAfter(adminRequest)));
         }
 
@@ -183,7 +183,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
     private bool HasConfirmed(NodeId member, Served served) => (member == raft.Id ? raft.Round : raft.ProgressOf(member)?.ConfirmedRound) > served.RoundBefore;
 
-    private bool IsHeard(NodeId member, Served served) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
+    private bool IsInContact(NodeId member, Served served) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
 
     /// <param name="Term">The term in which the admin request arrived.</param>
     /// <param name="RoundBefore">The last round that had been started when the request arrived.</param>

@@ -57,14 +57,14 @@ internal sealed class AdministrationChecker(
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
     {
         if (_isPlain) return;
-        var heard = new ReceivedFrame(from, frame, sender, _standing.IsAdmitted(from, sender));
-        List<NodeEvent> told = _raft.Effects.Events[_eventsBefore..];
-        _standing.OnFrame(heard, told);
-        if (!heard.IsValid) return;
-        if (heard.Kind == MessageKind.OrderRequest) _server.OnRequest(heard.As<OrderRequest>(), told, _now);
-        if (heard.Kind == MessageKind.OrderRequest) _routes?.AfterAdminRequest(heard.As<OrderRequest>().Order);
-        if (heard.Kind == MessageKind.OrderResponse) _client.OnResponse(from, heard.As<OrderResponse>(), told);
-        if (heard.Kind == MessageKind.JoinProbe) _server.OnProbe(heard.As<JoinProbe>(), sender.Directory);
+        var received = new ReceivedFrame(from, frame, sender, _standing.IsAdmitted(from, sender));
+        List<NodeEvent> reported = _raft.Effects.Events[_eventsBefore..];
+        _standing.OnFrame(received, reported);
+        if (!received.IsValid) return;
+        if (received.Kind == MessageKind.OrderRequest) _server.OnRequest(received.As<OrderRequest>(), reported, _now);
+        if (received.Kind == MessageKind.OrderRequest) _routes?.AfterAdminRequest(received.As<OrderRequest>().Order);
+        if (received.Kind == MessageKind.OrderResponse) _client.OnResponse(from, received.As<OrderResponse>(), reported);
+        if (received.Kind == MessageKind.JoinProbe) _server.OnProbe(received.As<JoinProbe>(), sender.Directory);
     }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)

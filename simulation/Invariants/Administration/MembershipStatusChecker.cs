@@ -31,45 +31,45 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     public bool IsFamiliar(NodeId from, in DirectoryStamp sender)
     {
         ref readonly Member member = ref raft.Membership.FindOrDefault(from);
-        return member.Identity == sender.Directory && member.Incarnation == sender.Incarnation && WasHeardLast(from, sender);
+        return member.Identity == sender.Directory && member.Incarnation == sender.Incarnation && MatchesLastStamp(from, sender);
     }
 
     public void BeforeFrame(NodeId from, in DirectoryStamp sender)
     {
-        ref readonly DirectoryStamp said = ref raft.StampOf(from);
+        ref readonly DirectoryStamp stamp = ref raft.StampOf(from);
         Member member = raft.Membership.FindOrDefault(from);
         bool isRelated = raft.History.IsRelatedTo(sender.History);
-        bool isSame = isRelated && said.Directory == sender.Directory;
-        bool isOlder = (isSame && !sender.Continues(said.Incarnation))
+        bool isSame = isRelated && stamp.Directory == sender.Directory;
+        bool isOlder = (isSame && !sender.Continues(stamp.Incarnation))
             || (isRelated && member.Identity == sender.Directory && !sender.Continues(member.Incarnation));
-        bool isNew = _incarnations.Add((from, sender.Incarnation)) && isSame && !said.Continues(sender.Incarnation);
+        bool isNew = _incarnations.Add((from, sender.Incarnation)) && isSame && !stamp.Continues(sender.Incarnation);
         PeerProgress? peer = raft.IsLeader ? raft.ProgressOf(from) : null;
         _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Standing);
     }
 
     /// <summary>Returns true if the node has accepted the sender's claim about its identity. Call it after the frame has been processed.</summary>
     public bool IsAdmitted(NodeId from, in DirectoryStamp sender) =>
-        sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && WasHeardLast(from, sender));
+        sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && MatchesLastStamp(from, sender));
 
-    public void OnFrame(in ReceivedFrame heard, List<NodeEvent> told)
+    public void OnFrame(in ReceivedFrame received, List<NodeEvent> reported)
     {
-        if (heard.Sender.Directory.IsNone) return;
-        bool isNotice = heard.Kind == MessageKind.IdentityNotice;
-        if (heard.IsValid && isNotice) OnNotice(heard.As<IdentityNotice>());
-        bool isOther = heard.IsValid && !_before.Known.IsNone && _before.Known != heard.Sender.Directory
-            && (heard.Kind.RequiresMemberSender() || (heard.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
+        if (received.Sender.Directory.IsNone) return;
+        bool isNotice = received.Kind == MessageKind.IdentityNotice;
+        if (received.IsValid && isNotice) OnNotice(received.As<IdentityNotice>());
+        bool isOther = received.IsValid && !_before.Known.IsNone && _before.Known != received.Sender.Directory
+            && (received.Kind.RequiresMemberSender() || (received.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
         bool isReplaced = isOther && _before is { Peer: not null, WasReplaced: false };
-        if (Tells(told, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
+        if (ReportsStage(reported, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
         {
             throw new ViolationException(
-                $"TOLD {raft.Id} does not report exactly once that {heard.From} responds from another directory, or still counts that peer");
+                $"TOLD {raft.Id} does not report exactly once that {received.From} responds from another directory, or still counts that peer");
         }
-        if (Tells(told, MembershipStage.PeerOlderImage) && !_before.IsOlder)
-            throw new ViolationException($"TOLD {raft.Id} wrongly reports that {heard.From} runs on a stale copy of its directory");
+        if (ReportsStage(reported, MembershipStage.PeerOlderImage) && !_before.IsOlder)
+            throw new ViolationException($"TOLD {raft.Id} wrongly reports that {received.From} runs on a stale copy of its directory");
 
-        bool isTurnedAway = isOther || (heard is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
-        if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(heard))) _owed.Add(heard.From);
-        if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) CheckProgressReset(heard, isRead: heard.IsValid && !isOther);
+        bool isTurnedAway = isOther || (received is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
+        if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(received))) _owed.Add(received.From);
+        if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) CheckProgressReset(received, isRead: received.IsValid && !isOther);
     }
 
     public void OnNoticeSent(NodeId target) => _owed.Remove(target);
@@ -115,26 +115,26 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     /// <summary>
     /// Checks that the leader determines again where its log and the peer's agree. After a frame that it rejected, it may use only responses to later rounds.
     /// </summary>
-    private void CheckProgressReset(in ReceivedFrame heard, bool isRead)
+    private void CheckProgressReset(in ReceivedFrame received, bool isRead)
     {
-        if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
+        if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && received.IsOfFollower && received.Kind != MessageKind.HeartbeatResponse)) return;
         if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))
         {
             throw new ViolationException(
-                $"IDN {raft.Id} hears from another incarnation of {heard.From}, but keeps match {peer.Match} or trusts responses that are in flight");
+                $"IDN {raft.Id} hears from another incarnation of {received.From}, but keeps match {peer.Match} or trusts responses that are in flight");
         }
     }
 
-    private bool IsNoMember(in ReceivedFrame heard) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
-        && (members.Find(heard.From) is not { } member || (!member.Identity.IsNone && member.Identity != heard.Sender.Directory));
+    private bool IsNoMember(in ReceivedFrame received) => raft.MembershipAt(raft.CommitIndex) is { IsInitial: false } members
+        && (members.Find(received.From) is not { } member || (!member.Identity.IsNone && member.Identity != received.Sender.Directory));
 
-    private bool WasHeardLast(NodeId from, in DirectoryStamp sender)
+    private bool MatchesLastStamp(NodeId from, in DirectoryStamp sender)
     {
-        ref readonly DirectoryStamp said = ref raft.StampOf(from);
-        return said.Directory == sender.Directory && said.Incarnation == sender.Incarnation;
+        ref readonly DirectoryStamp stamp = ref raft.StampOf(from);
+        return stamp.Directory == sender.Directory && stamp.Incarnation == sender.Incarnation;
     }
 
-    private static bool Tells(List<NodeEvent> told, MembershipStage stage) => told.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
+    private static bool ReportsStage(List<NodeEvent> reported, MembershipStage stage) => reported.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
 
     /// <summary>
     /// What the node knew before a frame. <c>IsOlder</c> means that the sender's incarnation is older than a known one. <c>IsNew</c> means that it is heard for

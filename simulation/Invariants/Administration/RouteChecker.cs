@@ -90,8 +90,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             // A single-node cluster need not look for the founder of another cluster.
             if (raft.IsAlone && raft.Listed.IsAlone(peer) && !raft.Membership.IsMember(peer)) continue;
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
-            string?[] said = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
-            string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];
+            string?[] addresses = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
+            string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. addresses.OfType<string>().Distinct()] : [];
             bool isGuest = peer != raft.Id && (now - _adminRequestAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
             if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))
                 throw Wrong(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");

@@ -81,14 +81,14 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
     private void Check(Given given, OrderResult result)
     {
-        string said = $"OPR {given.Node.Id} reports for {given.AdminRequest}: {result.Answer.Status}";
+        string prefix = $"OPR {given.Node.Id} reports for {given.AdminRequest}: {result.Answer.Status}";
         if (given.HasActed && !result.MayHaveActed)
-            throw new ViolationException($"{said}, and that nothing has changed, but a leader has executed the request");
+            throw new ViolationException($"{prefix}, and that nothing has changed, but a leader has executed the request");
         if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.AdminRequest);
         if (!result.Answer.IsFinal) return;
         Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];
         if (!meanwhile.Any(members => IsTrue(given, result.Answer, members)))
-            throw new ViolationException($"{said} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
+            throw new ViolationException($"{prefix} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
     private bool IsTrue(Given given, in OrderAnswer response, Membership members) => (response.Status, given.AdminRequest) switch

@@ -45,7 +45,7 @@ internal sealed class CounterChecker
         if (count > book.CountMax)
             throw new ViolationException($"COUNT {client} received {count} from {key}; only {book.CountMax} additions can have happened");
         book.Known = Math.Max(book.Known, count);
-        book.Told.Add((count, source));
+        book.Returned.Add((count, source));
     }
 
     /// <summary>Forgets the responses that came from entries which the new current branch lacks, because they no longer constrain anything.</summary>
@@ -53,8 +53,8 @@ internal sealed class CounterChecker
     {
         foreach (Book book in _books.Values)
         {
-            book.Told.RemoveAll(told => !current.Contains(told.Source));
-            book.Known = book.Told.Select(told => told.Count).DefaultIfEmpty().Max();
+            book.Returned.RemoveAll(reported => !current.Contains(reported.Source));
+            book.Known = book.Returned.Select(reported => reported.Count).DefaultIfEmpty().Max();
             foreach (long count in book.Given.Keys.Where(count => !current.Contains(book.Given[count])).ToArray()) book.Given.Remove(count);
         }
     }
@@ -82,7 +82,7 @@ internal sealed class CounterChecker
     {
         public Dictionary<long, LogPosition> Given { get; } = [];
 
-        public List<(long Count, LogPosition Source)> Told { get; } = [];
+        public List<(long Count, LogPosition Source)> Returned { get; } = [];
 
         public long Begun { get; set; }
 

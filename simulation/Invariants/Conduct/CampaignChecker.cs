@@ -17,8 +17,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// When the node last heard from a leader. It starts as the startup time if the node has taken part in a term, because the node may have heard from its
     /// leader just before it went down (R3).
     /// </summary>
-    private TimeSpan? _leaderHeardAt = raft.Term > 0 ? startedAt : null;
-    private TimeSpan _leaderMayBeHeardAt = startedAt;
+    private TimeSpan? _leaderContactAt = raft.Term > 0 ? startedAt : null;
+    private TimeSpan _possibleLeaderContactAt = startedAt;
 
     /// <summary>The last time at which the election timeout may have been restarted.</summary>
     private TimeSpan _mayWaitSince = startedAt;
@@ -36,23 +36,23 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
     /// <summary>Returns true if the node is the leader, or has heard from a leader within the minimum election timeout.</summary>
-    public bool MustProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderHeardAt < options.ElectionTimeoutMin;
+    public bool MustProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
 
     /// <summary>
     /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
     /// frames.
     /// </summary>
-    public bool MayProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderMayBeHeardAt < options.ElectionTimeoutMin;
+    public bool MayProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
 
-    public void OnFrame(in ReceivedFrame heard, in RoleState before, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
-        if (heard.IsOfLeader && heard.Term >= before.Term) OnLeaderHeard(heard, before, now);
-        else if (heard.Kind == MessageKind.PreVoteResponse) OnPreVote(heard, before);
-        else if (heard.Kind == MessageKind.VoteRequest) _mayWaitSince = now;
-        else if (heard.Kind == MessageKind.PreVoteRequest && !_hasGivenWay && !MustProtect(before, now)) (_mayWaitSince, _hasGivenWay) = (now, true);
+        if (received.IsOfLeader && received.Term >= before.Term) OnLeaderContact(received, before, now);
+        else if (received.Kind == MessageKind.PreVoteResponse) OnPreVote(received, before);
+        else if (received.Kind == MessageKind.VoteRequest) _mayWaitSince = now;
+        else if (received.Kind == MessageKind.PreVoteRequest && !_hasGivenWay && !MustProtect(before, now)) (_mayWaitSince, _hasGivenWay) = (now, true);
         if (raft.Term == before.Term) return;
-        if (raft.Role == Role.Candidate) OnElection(isInvited: heard.Kind == MessageKind.TimeoutNow && heard.Term == before.Term);
-        else if (!TellsOfTerm(heard, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} on a {heard.Kind} from {heard.From}, which does not justify that");
+        if (raft.Role == Role.Candidate) OnElection(isInvited: received.Kind == MessageKind.TimeoutNow && received.Term == before.Term);
+        else if (!JustifiesTerm(received, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} on a {received.Kind} from {received.From}, which does not justify that");
         _granted.Clear();
     }
 
@@ -66,7 +66,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
 
         if (raft.IsLeader)
         {
-            _leaderHeardAt = null;
+            _leaderContactAt = null;
             return;
         }
 
@@ -79,21 +79,21 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
             throw Slow($"has not heard from {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, but still considers it the leader");
     }
 
-    private void OnLeaderHeard(in ReceivedFrame heard, in RoleState before, TimeSpan now)
+    private void OnLeaderContact(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
-        _leaderMayBeHeardAt = _mayWaitSince = now;
+        _possibleLeaderContactAt = _mayWaitSince = now;
         _hasGivenWay = false;
-        if (!heard.IsValid || (heard.Term == before.Term && !before.Leader.IsNone && before.Leader != heard.From)) return;
-        _leaderHeardAt = now;
+        if (!received.IsValid || (received.Term == before.Term && !before.Leader.IsNone && before.Leader != received.From)) return;
+        _leaderContactAt = now;
         _mustTimeOut = true;
-        if (raft.Role != Role.Follower || raft.Leader != heard.From || raft.Term != heard.Term)
-            throw Slow($"receives a {heard.Kind} from {heard.From}, which leads term {heard.Term}, but does not follow it");
+        if (raft.Role != Role.Follower || raft.Leader != received.From || raft.Term != received.Term)
+            throw Slow($"receives a {received.Kind} from {received.From}, which leads term {received.Term}, but does not follow it");
     }
 
-    private void OnPreVote(in ReceivedFrame heard, in RoleState before)
+    private void OnPreVote(in ReceivedFrame received, in RoleState before)
     {
-        PreVoteResponse response = heard.As<PreVoteResponse>();
-        if (response.Granted && response.Term == before.Term + 1 && response.Candidate == raft.Identity) _granted.Add(heard.From);
+        PreVoteResponse response = received.As<PreVoteResponse>();
+        if (response.Granted && response.Term == before.Term + 1 && response.Candidate == raft.Identity) _granted.Add(received.From);
     }
 
     private void OnElection(bool isInvited)
@@ -106,11 +106,11 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// Returns true if a message justifies the node's new term. A pre-vote is about a term that has not begun, and a candidate that no leader has invited must
     /// not disturb a leader that the node still hears from.
     /// </summary>
-    private bool TellsOfTerm(in ReceivedFrame heard, in RoleState before, TimeSpan now) => heard.Term == raft.Term && heard.Kind switch
+    private bool JustifiesTerm(in ReceivedFrame received, in RoleState before, TimeSpan now) => received.Term == raft.Term && received.Kind switch
     {
         MessageKind.PreVoteRequest => false,
-        MessageKind.PreVoteResponse => !heard.As<PreVoteResponse>().Granted,
-        MessageKind.VoteRequest => heard.As<VoteRequest>().LeadershipTransfer || !MustProtect(before, now),
+        MessageKind.PreVoteResponse => !received.As<PreVoteResponse>().Granted,
+        MessageKind.VoteRequest => received.As<VoteRequest>().LeadershipTransfer || !MustProtect(before, now),
         _ => true,
     };
 

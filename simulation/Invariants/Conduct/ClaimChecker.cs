@@ -13,21 +13,21 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// </summary>
 internal static class ClaimChecker
 {
-    public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent told)
+    public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent reported)
     {
         // A node cannot verify a notice that a scenario has forged in a peer's name.
         if (node.HasChangedDirectory || world.HasForged(node.Id, MessageKind.IdentityNotice)) return;
-        bool isTrue = told.Stage switch
+        bool isTrue = reported.Stage switch
         {
             MembershipStage.Replaced => false,
             MembershipStage.OlderImage => world.WasCopied(node.Id),
-            MembershipStage.Removed => !told.Membership.IsMember(node.Id) || world.Checker.CommittedMemberships.Any(members => !members.IsMember(node.Id)),
-            MembershipStage.PeerReplaced => world.Nodes[(int)told.Peer.Value - 1].HasChangedDirectory,
+            MembershipStage.Removed => !reported.Membership.IsMember(node.Id) || world.Checker.CommittedMemberships.Any(members => !members.IsMember(node.Id)),
+            MembershipStage.PeerReplaced => world.Nodes[(int)reported.Peer.Value - 1].HasChangedDirectory,
             MembershipStage.OtherCluster => world.Nodes.ToArray().Any(other => other.HasChangedDirectory),
             _ => true,
         };
-        if (!isTrue && !world.Excuses.ExcusesBlame(told))
-            throw new ViolationException($"TOLD {node.Id} reports {told.Stage} {told.Peer}, but no such thing has happened");
+        if (!isTrue && !world.Excuses.ExcusesBlame(reported))
+            throw new ViolationException($"TOLD {node.Id} reports {reported.Stage} {reported.Peer}, but no such thing has happened");
     }
 
     /// <summary>Checks a notice that tells a peer that it is not a member, or that the members know it by another directory.</summary>

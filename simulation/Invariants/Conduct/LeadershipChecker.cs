@@ -19,14 +19,14 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
     /// <summary>Whether this node has a pending admin request from an operator, which it may serve itself in any pass.</summary>
     public bool HasAdminRequest { get; set; }
 
-    public void OnFrame(in ReceivedFrame heard, in RoleState before, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
 
         // A step-down because of a higher term is covered by the checks of term changes.
-        if (!raft.IsLeader && raft.Term == before.Term && !(heard.Kind == MessageKind.IdentityNotice && !raft.IsMember))
-            throw Dear($"steps down because of a {heard.Kind} from {heard.From}");
-        if (heard.Kind == MessageKind.OrderRequest) _mayTransferAt = now;
+        if (!raft.IsLeader && raft.Term == before.Term && !(received.Kind == MessageKind.IdentityNotice && !raft.IsMember))
+            throw Dear($"steps down because of a {received.Kind} from {received.From}");
+        if (received.Kind == MessageKind.OrderRequest) _mayTransferAt = now;
     }
 
     /// <summary>Records that the node has a reason to transfer leadership, such as a request for a transfer or a shutdown.</summary>
@@ -40,7 +40,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
         {
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);
             bool isStalled = _waiting.Term == raft.Term && _waiting.Index > raft.CommitIndex && now - _waiting.Since >= options.ElectionTimeoutMax * 2;
-            if (isVoter && !hasDiskTrouble && !isStalled && IsHeardByQuorum(now - Bounds.TooShort(options), surely: true))
+            if (isVoter && !hasDiskTrouble && !isStalled && HasQuorumContact(now - Bounds.TooShort(options), surely: true))
                 throw Dear("steps down, although a quorum responds to it, its disk works and it commits");
             return;
         }
@@ -48,18 +48,18 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
         long first = Math.Min(raft.CommitIndex + 1, raft.Log.LastIndex);
         if ((_waiting.Term, _waiting.Index) != (raft.Term, first)) _waiting = (now, raft.Term, first);
         TimeSpan bound = Bounds.ForTimeout(options);
-        if (!raft.IsAlone && !IsHeardByQuorum(now - bound, surely: false)) throw Slow("has not heard from a quorum for a long time, but continues to lead");
+        if (!raft.IsAlone && !HasQuorumContact(now - bound, surely: false)) throw Slow("has not heard from a quorum for a long time, but continues to lead");
         if (!raft.IsAlone && disk.HasHung(bound, now)) throw Slow("leads on a disk that hangs");
         if (HasAdminRequest || hasDiskTrouble) _mayTransferAt = now;
         if (!raft.TransferTarget.IsNone && !(now - _mayTransferAt <= bound))
             throw Dear($"transfers leadership to {raft.TransferTarget}, or keeps trying to, although its disk works and there was no recent request");
     }
 
-    private bool IsHeardByQuorum(TimeSpan since, bool surely) => Majorities.Agree(
-        raft.Membership, (Checker: this, Since: since, Surely: surely), static (asked, member) => asked.Checker.IsHeard(member, asked.Since, asked.Surely));
+    private bool HasQuorumContact(TimeSpan since, bool surely) => Majorities.Agree(
+        raft.Membership, (Checker: this, Since: since, Surely: surely), static (asked, member) => asked.Checker.IsInContact(member, asked.Since, asked.Surely));
 
-    private bool IsHeard(in Member member, TimeSpan since, bool surely) =>
-        member.Id == raft.Id || (peers.Find(member.Id) is { } peer && (surely ? peer.Progress.Counts && peer.RespondedAt > since : peer.HeardAt > since));
+    private bool IsInContact(in Member member, TimeSpan since, bool surely) =>
+        member.Id == raft.Id || (peers.Find(member.Id) is { } peer && (surely ? peer.Progress.Counts && peer.RespondedAt > since : peer.LastContactAt > since));
 
     private ViolationException Dear(string what) => new($"TERM {raft.Id} {what}, in term {raft.Term}");
 

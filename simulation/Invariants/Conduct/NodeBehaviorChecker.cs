@@ -95,17 +95,17 @@ internal sealed class NodeBehaviorChecker
     public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
     {
         (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
-        var heard = new ReceivedFrame(from, frame, sender, IsValid: false);
+        var received = new ReceivedFrame(from, frame, sender, IsValid: false);
         _replies.BeforeFrame();
         _follower.BeforeFrame();
-        _reads.BeforeFrame(heard);
+        _reads.BeforeFrame(received);
         Member known = _raft.Membership.FindOrDefault(from);
         _isExpected = _raft.History.IsRelatedTo(sender.History)
             && (known.Identity.IsNone || (known.Identity == sender.Directory && sender.Continues(known.Incarnation)));
-        bool isRejection = heard.Kind switch
+        bool isRejection = received.Kind switch
         {
-            MessageKind.ReadIndexResponse => heard.As<ReadIndexResponse>().Index < 0,
-            MessageKind.ForwardedResult => heard.As<ForwardedResult>().Status != CommandStatus.Applied,
+            MessageKind.ReadIndexResponse => received.As<ReadIndexResponse>().Index < 0,
+            MessageKind.ForwardedResult => received.As<ForwardedResult>().Status != CommandStatus.Applied,
             _ => false,
         };
         if (isRejection) Requests.OnDisruption();
@@ -114,22 +114,22 @@ internal sealed class NodeBehaviorChecker
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
     {
         // The directory checks verify when a node may accept a peer's new incarnation, so that is not checked here.
-        var heard = new ReceivedFrame(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
-        WasFrameValid = heard.IsValid;
+        var received = new ReceivedFrame(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
+        WasFrameValid = received.IsValid;
         RoleState before = _stance;
-        _campaigns.OnFrame(heard, before, _now);
-        _reign.OnFrame(heard, before, _now);
-        _preference.OnFrame(heard, _now);
-        Successors.OnFrame(heard, _now);
-        VoteAnswered? vote = Told<VoteAnswered>();
-        if (heard.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(heard, before, vote, _now);
-        if (before.IsStillLeader(_raft)) _peers.OnFrame(heard, _now);
-        if (heard.Kind == MessageKind.RecoveryNotice) OnNotice(heard);
+        _campaigns.OnFrame(received, before, _now);
+        _reign.OnFrame(received, before, _now);
+        _preference.OnFrame(received, _now);
+        Successors.OnFrame(received, _now);
+        VoteAnswered? vote = FindEvent<VoteAnswered>();
+        if (received.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(received, before, vote, _now);
+        if (before.IsStillLeader(_raft)) _peers.OnFrame(received, _now);
+        if (received.Kind == MessageKind.RecoveryNotice) OnNotice(received);
         Advance();
-        bool isRejected = Told<RefusedWord>() is not null || Told<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
-        bool isPutOff = heard.Kind == MessageKind.AppendRequest && _node.PausesAppends;
-        if (heard.IsValid && !isRejected && !isPutOff) _replies.OnFrame(heard, before, vote);
-        _follower.OnFrame(heard, before, isRejected, _now);
+        bool isRejected = FindEvent<RefusedWord>() is not null || FindEvent<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
+        bool isPutOff = received.Kind == MessageKind.AppendRequest && _node.PausesAppends;
+        if (received.IsValid && !isRejected && !isPutOff) _replies.OnFrame(received, before, vote);
+        _follower.OnFrame(received, before, isRejected, _now);
         for (int i = _eventsBefore; i < _raft.Effects.Events.Count; i++)
         {
             if (_raft.Effects.Events[i] is RecoveryEvent concluded) _notices.OnConcluded(concluded);
@@ -239,26 +239,26 @@ internal sealed class NodeBehaviorChecker
         _reads.Look();
     }
 
-    private void OnNotice(in ReceivedFrame heard)
+    private void OnNotice(in ReceivedFrame received)
     {
-        RecoveryNotice notice = heard.As<RecoveryNotice>();
-        _notices.OnHeard(heard.From, notice);
+        RecoveryNotice notice = received.As<RecoveryNotice>();
+        _notices.OnReceived(received.From, notice);
 
         // A node without a leader must report that a witness has seen more than it holds, if and only if that is true.
         bool isAhead = notice.Step == RecoveryStep.Witnessed && _raft.Leader.IsNone && notice.Last > _raft.Log.Last;
-        bool isTold = Told<WitnessEvent>() is { Stage: WitnessStage.Ahead };
-        if (isTold != isAhead && (isTold || heard.IsValid))
-            throw new ViolationException($"TOLD {_raft.Id} {(isTold ? "reports" : "does not report")} that {heard.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
+        bool isReported = FindEvent<WitnessEvent>() is { Stage: WitnessStage.Ahead };
+        if (isReported != isAhead && (isReported || received.IsValid))
+            throw new ViolationException($"TOLD {_raft.Id} {(isReported ? "reports" : "does not report")} that {received.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
     }
 
     /// <summary>Returns the first event of type <c>TEvent</c> that the current frame caused, or null if there is none.</summary>
-    private TEvent? Told<TEvent>()
+    private TEvent? FindEvent<TEvent>()
         where TEvent : NodeEvent
     {
         List<NodeEvent> events = _raft.Effects.Events;
         for (int i = _eventsBefore; i < events.Count; i++)
         {
-            if (events[i] is TEvent told) return told;
+            if (events[i] is TEvent reported) return reported;
         }
 
         return null;

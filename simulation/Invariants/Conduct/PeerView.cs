@@ -14,7 +14,7 @@ internal sealed class PeerView(PeerProgress progress, TimeSpan since)
     public TimeSpan RespondedAt { get; set; } = since;
 
     /// <summary>When any frame last arrived in the peer's name.</summary>
-    public TimeSpan HeardAt { get; set; } = since;
+    public TimeSpan LastContactAt { get; set; } = since;
 
     /// <summary>When the last heartbeat, append or snapshot chunk was sent to the peer, or null before the first pass has ended.</summary>
     public TimeSpan? SentAt { get; set; }

@@ -38,19 +38,19 @@ internal sealed class PeerViews(RaftNode raft)
     }
 
     /// <summary>Records a frame that a leader has processed, and after which it is still the leader.</summary>
-    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, TimeSpan now)
     {
-        if (Find(heard.From) is not { } peer) return;
-        peer.HeardAt = now;
-        bool isKnown = heard.IsValid && raft.Membership.IdentityOf(heard.From) == heard.Sender.Directory;
-        bool isSameIncarnation = peer.Incarnation.IsNone || peer.Incarnation == heard.Sender.Incarnation;
-        peer.IsDoubtful |= !isKnown || !isSameIncarnation || heard.Kind == MessageKind.RecoveryNotice;
-        if (heard.IsValid) peer.Incarnation = heard.Sender.Incarnation;
-        if (!heard.IsOfFollower || heard.Term != raft.Term) return;
-        if (heard.Kind == MessageKind.AppendAccepted) OnAccepted(peer, heard.As<AppendAccepted>());
+        if (Find(received.From) is not { } peer) return;
+        peer.LastContactAt = now;
+        bool isKnown = received.IsValid && raft.Membership.IdentityOf(received.From) == received.Sender.Directory;
+        bool isSameIncarnation = peer.Incarnation.IsNone || peer.Incarnation == received.Sender.Incarnation;
+        peer.IsDoubtful |= !isKnown || !isSameIncarnation || received.Kind == MessageKind.RecoveryNotice;
+        if (received.IsValid) peer.Incarnation = received.Sender.Incarnation;
+        if (!received.IsOfFollower || received.Term != raft.Term) return;
+        if (received.Kind == MessageKind.AppendAccepted) OnAccepted(peer, received.As<AppendAccepted>());
 
         // A leader on a stale copy of its directory can receive responses for rounds that it has forgotten.
-        long round = heard.Round;
+        long round = received.Round;
         peer.IsDoubtful |= round < 0 || round > raft.Round || !peer.Progress.Counts;
         if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.RespondedAt = now;
     }

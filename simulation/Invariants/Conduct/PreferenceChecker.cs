@@ -35,14 +35,14 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
     /// </summary>
     private TimeSpan HealthyTime => options.Raft.ElectionTimeoutMax * 3;
 
-    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, TimeSpan now)
     {
         if (options.PreferredLeaders.Count == 0 || !_raft.IsLeader) return;
         ForgetEarlierTerm();
         if (now - _logEnd.At > options.Raft.ElectionTimeoutMax * 2) _logEnd = (now, _raft.Log.LastIndex, _logEnd.Index);
-        bool wasSilent = !_peers.TryGetValue(heard.From, out (TimeSpan HeardAt, TimeSpan TroubleAt) peer) || now - peer.HeardAt > options.Raft.ElectionTimeoutMax * 2;
-        bool isFull = heard is { IsValid: true, Kind: MessageKind.MemoryNotice } && heard.As<MemoryNotice>() is { ReportsFullDisk: true } notice && notice.Term == _term;
-        _peers[heard.From] = (now, wasSilent || isFull ? now : peer.TroubleAt);
+        bool wasSilent = !_peers.TryGetValue(received.From, out (TimeSpan HeardAt, TimeSpan TroubleAt) peer) || now - peer.HeardAt > options.Raft.ElectionTimeoutMax * 2;
+        bool isFull = received is { IsValid: true, Kind: MessageKind.MemoryNotice } && received.As<MemoryNotice>() is { ReportsFullDisk: true } notice && notice.Term == _term;
+        _peers[received.From] = (now, wasSilent || isFull ? now : peer.TroubleAt);
     }
 
     public void OnEvent(NodeEvent happened, TimeSpan now)

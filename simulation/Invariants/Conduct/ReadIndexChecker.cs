@@ -62,23 +62,23 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     }
 
     /// <summary>Records a frame. Call it before the node processes the frame, because the node may respond immediately.</summary>
-    public void BeforeFrame(in ReceivedFrame heard)
+    public void BeforeFrame(in ReceivedFrame received)
     {
         _endorsed = null;
-        if (heard.Sender.TakesEndorsements) _takeEndorsements.Add(heard.From);
-        if (heard.Kind == MessageKind.ReadIndexRequest)
+        if (received.Sender.TakesEndorsements) _takeEndorsements.Add(received.From);
+        if (received.Kind == MessageKind.ReadIndexRequest)
         {
-            ReadIndexRequest request = heard.As<ReadIndexRequest>();
-            _requests.TryAdd((heard.From, request.Id), Arrive(mayUseLease: request.Consistency != ReadConsistency.Linearizable));
-            if (request.Endorsement is { } word && IsQuorum(heard.From, word)) _endorsed = (heard.From, request.Id);
+            ReadIndexRequest request = received.As<ReadIndexRequest>();
+            _requests.TryAdd((received.From, request.Id), Arrive(mayUseLease: request.Consistency != ReadConsistency.Linearizable));
+            if (request.Endorsement is { } word && IsQuorum(received.From, word)) _endorsed = (received.From, request.Id);
         }
-        else if (heard.Kind == MessageKind.ReadIndexResponse)
+        else if (received.Kind == MessageKind.ReadIndexResponse)
         {
-            OnResponse(heard.From, heard.As<ReadIndexResponse>());
+            OnResponse(received.From, received.As<ReadIndexResponse>());
         }
-        else if (_confirmed < _arrivals && heard.IsOfFollower && heard.Term == _raft.Term && _rounds.TryGetValue(Math.Abs(heard.Round), out long before))
+        else if (_confirmed < _arrivals && received.IsOfFollower && received.Term == _raft.Term && _rounds.TryGetValue(Math.Abs(received.Round), out long before))
         {
-            _respondedRounds[heard.From] = Math.Max(_respondedRounds.GetValueOrDefault(heard.From), before);
+            _respondedRounds[received.From] = Math.Max(_respondedRounds.GetValueOrDefault(received.From), before);
         }
 
         Look();

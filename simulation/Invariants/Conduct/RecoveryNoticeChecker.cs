@@ -24,31 +24,31 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
             throw new ViolationException($"REC {raft.Id} leads term {notice.Term}, but lets {target} end its recovery at {notice.Last}, before that term");
         if (notice.Step != RecoveryStep.Report) return;
         _question = notice.Id;
-        _responses.RemoveAll(heard => !IsRecent(heard.Answer));
+        _responses.RemoveAll(received => !IsRecent(received.Answer));
     }
 
-    public void OnHeard(NodeId from, in RecoveryNotice notice)
+    public void OnReceived(NodeId from, in RecoveryNotice notice)
     {
         if (notice.Step == RecoveryStep.Answer && IsRecent(notice)) _responses.Add((from, notice));
     }
 
     /// <summary>Checks a conclusion that the node has reached because of a response.</summary>
-    public void OnConcluded(RecoveryEvent told)
+    public void OnConcluded(RecoveryEvent reported)
     {
         // A node on a stale copy of its directory restarts the numbering of its queries.
-        if (told.Stage is not (RecoveryStage.MajorityLost or RecoveryStage.LossAccepted) || told.Reason == RecoveryReason.Superseded) return;
-        if (Majorities.Agree(raft.Membership, member => member.Id != raft.Id && !HasSaid(member.Id, response => response.Reason != RecoveryReason.None)))
-            throw Untrue(told, "has not heard that a majority is recovering");
-        foreach (Member member in told.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
+        if (reported.Stage is not (RecoveryStage.MajorityLost or RecoveryStage.LossAccepted) || reported.Reason == RecoveryReason.Superseded) return;
+        if (Majorities.Agree(raft.Membership, member => member.Id != raft.Id && !HasReported(member.Id, response => response.Reason != RecoveryReason.None)))
+            throw Untrue(reported, "has not heard that a majority is recovering");
+        foreach (Member member in reported.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
         {
-            bool isSound = HasSaid(member.Id, response => response is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
-            if (member.Id != raft.Id && !isSound) throw Untrue(told, $"has not heard that {member.Id} has no leader and no corruption");
+            bool isSound = HasReported(member.Id, response => response is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
+            if (member.Id != raft.Id && !isSound) throw Untrue(reported, $"has not heard that {member.Id} has no leader and no corruption");
         }
     }
 
     private bool IsRecent(in RecoveryNotice response) => _question - response.Id < QuestionsRecent;
 
-    private bool HasSaid(NodeId member, Func<RecoveryNotice, bool> fits) => _responses.Exists(heard => heard.From == member && fits(heard.Answer));
+    private bool HasReported(NodeId member, Func<RecoveryNotice, bool> fits) => _responses.Exists(received => received.From == member && fits(received.Answer));
 
-    private ViolationException Untrue(RecoveryEvent told, string why) => new($"REC {raft.Id} concludes {told.Stage}, but {why}");
+    private ViolationException Untrue(RecoveryEvent reported, string why) => new($"REC {raft.Id} concludes {reported.Stage}, but {why}");
 }

@@ -19,26 +19,26 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <summary>Forgets the pending responses, because responses for a term that has ended are not sent.</summary>
     public void OnNewTerm() => _owed.Clear();
 
-    /// <param name="heard">A valid frame that the node has not rejected as impossible.</param>
+    /// <param name="received">A valid frame that the node has not rejected as impossible.</param>
     /// <param name="before">The node's state before the frame.</param>
     /// <param name="vote">The vote that the node reports having responded with, if the frame came from a candidate.</param>
-    public void OnFrame(in ReceivedFrame heard, in RoleState before, VoteAnswered? vote)
+    public void OnFrame(in ReceivedFrame received, in RoleState before, VoteAnswered? vote)
     {
-        MessageKind? response = heard.Kind switch
+        MessageKind? response = received.Kind switch
         {
-            _ when heard.IsOfLeader && heard.Term < before.Term => MessageKind.StaleTerm,
-            _ when heard.IsOfLeader && raft.IsAbandoned => MessageKind.RecoveryNotice,
-            MessageKind.AppendRequest when heard.As<AppendRequest>().EntryCount > 0 => MessageKind.AppendAccepted,
-            MessageKind.Heartbeat when heard.As<Heartbeat>().Round != 0 => MessageKind.HeartbeatResponse,
+            _ when received.IsOfLeader && received.Term < before.Term => MessageKind.StaleTerm,
+            _ when received.IsOfLeader && raft.IsAbandoned => MessageKind.RecoveryNotice,
+            MessageKind.AppendRequest when received.As<AppendRequest>().EntryCount > 0 => MessageKind.AppendAccepted,
+            MessageKind.Heartbeat when received.As<Heartbeat>().Round != 0 => MessageKind.HeartbeatResponse,
             MessageKind.PreVoteRequest when vote is not null => MessageKind.PreVoteResponse,
             MessageKind.VoteRequest when vote is not null => MessageKind.VoteResponse,
-            MessageKind.RecoveryNotice when heard.As<RecoveryNotice>().Step == RecoveryStep.Report => MessageKind.RecoveryNotice,
+            MessageKind.RecoveryNotice when received.As<RecoveryNotice>().Step == RecoveryStep.Report => MessageKind.RecoveryNotice,
             MessageKind.OrderRequest => MessageKind.OrderResponse,
             MessageKind.ReadIndexRequest when !raft.IsLeader => MessageKind.ReadIndexResponse,
             MessageKind.ForwardedCommand when !raft.IsLeader => MessageKind.ForwardedResult,
             _ => null,
         };
-        if (response is { } kind && _sentAtOnce != (heard.From, kind)) _owed.Add((heard.From, kind));
+        if (response is { } kind && _sentAtOnce != (received.From, kind)) _owed.Add((received.From, kind));
     }
 
     public void OnSent(NodeId target, MessageKind kind)

@@ -62,10 +62,10 @@ internal sealed class ReportChecker(Node node)
         Hold("whether it has accepted a loss", _isLossAccepted, _raft.IsRecovering && _raft.Counts);
     }
 
-    private static bool Turn(ref bool told, bool to)
+    private static bool Turn(ref bool reported, bool to)
     {
-        bool isNews = told != to;
-        told = to;
+        bool isNews = reported != to;
+        reported = to;
         return isNews;
     }
 
@@ -96,10 +96,10 @@ internal sealed class ReportChecker(Node node)
         }
     }
 
-    private bool OnMembers(MembershipEvent told)
+    private bool OnMembers(MembershipEvent reported)
     {
         DirectoryStanding before = _standing;
-        _standing = told.Stage switch
+        _standing = reported.Stage switch
         {
             MembershipStage.Recognised => DirectoryStanding.Member,
             MembershipStage.Replaced => DirectoryStanding.Replaced,
@@ -108,19 +108,19 @@ internal sealed class ReportChecker(Node node)
             MembershipStage.OtherCluster => DirectoryStanding.OtherCluster,
             _ => before,
         };
-        if (told.Stage == MembershipStage.InEffect) _members = told.Membership;
-        return told.Stage switch
+        if (reported.Stage == MembershipStage.InEffect) _members = reported.Membership;
+        return reported.Stage switch
         {
             MembershipStage.InEffect => true,
-            MembershipStage.Forming => told.Membership.IsInitial,
-            MembershipStage.PeerReplaced or MembershipStage.PeerOlderImage => !told.Peer.IsNone,
+            MembershipStage.Forming => reported.Membership.IsInitial,
+            MembershipStage.PeerReplaced or MembershipStage.PeerOlderImage => !reported.Peer.IsNone,
             _ => _standing != before,
         };
     }
 
-    private void Hold<T>(string what, T told, T actual)
+    private void Hold<T>(string what, T reported, T actual)
     {
-        if (!EqualityComparer<T>.Default.Equals(told, actual))
-            throw new ViolationException($"TOLD {node.Id} has reported {told} for {what}; the actual value is {actual}");
+        if (!EqualityComparer<T>.Default.Equals(reported, actual))
+            throw new ViolationException($"TOLD {node.Id} has reported {reported} for {what}; the actual value is {actual}");
     }
 }

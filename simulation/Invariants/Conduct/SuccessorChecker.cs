@@ -31,11 +31,11 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
 
     private TimeSpan LongTime => options.ElectionTimeoutMax * 2;
 
-    public void OnFrame(in ReceivedFrame heard, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, TimeSpan now)
     {
-        if (heard.Kind == MessageKind.OrderRequest) OnAdminRequest(heard.As<OrderRequest>().Order, now);
-        if (heard.Kind == MessageKind.MemoryNotice && heard.As<MemoryNotice>() is { ReportsFullDisk: true } notice)
-            _fullDisks[heard.From] = (heard.IsValid && notice.Term == _raft.Term ? notice.Term : 0, now);
+        if (received.Kind == MessageKind.OrderRequest) OnAdminRequest(received.As<OrderRequest>().Order, now);
+        if (received.Kind == MessageKind.MemoryNotice && received.As<MemoryNotice>() is { ReportsFullDisk: true } notice)
+            _fullDisks[received.From] = (received.IsValid && notice.Term == _raft.Term ? notice.Term : 0, now);
     }
 
     /// <summary>Called whenever the node may act on an admin request.</summary>
@@ -79,7 +79,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
         if (HasReportedHalt(id)) return "has reported a halt";
         if (_fullDisks.TryGetValue(id, out (long Term, TimeSpan At) full) && full.Term == _raft.Term && now - full.At < Bounds.TooShort(options))
             return "has reported a full disk";
-        if (now - peer.HeardAt > LongTime) return "has long been silent";
+        if (now - peer.LastContactAt > LongTime) return "has long been silent";
         return _logEnd.Term == _raft.Term && peer.Progress.Match < _logEnd.OlderIndex ? $"has long lacked entry {_logEnd.OlderIndex}" : null;
     }
 

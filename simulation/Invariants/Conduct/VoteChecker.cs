@@ -13,45 +13,45 @@ namespace DEngine.Simulation.Invariants.Conduct;
 /// </summary>
 internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 {
-    /// <param name="heard">A request for a vote or a pre-vote.</param>
+    /// <param name="received">A request for a vote or a pre-vote.</param>
     /// <param name="before">The node's state before the request.</param>
-    /// <param name="told">The response that the node reports having given, or null if it gave none.</param>
+    /// <param name="reported">The response that the node reports having given, or null if it gave none.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnRequest(in ReceivedFrame heard, in RoleState before, VoteAnswered? told, TimeSpan now)
+    public void OnRequest(in ReceivedFrame received, in RoleState before, VoteAnswered? reported, TimeSpan now)
     {
-        bool isPreVote = heard.Kind == MessageKind.PreVoteRequest;
-        (LogPosition last, NodeIdentity voter, bool isInvited) = Read(heard);
-        bool isRepeated = !isPreVote && heard.Term == before.Term && before.VotedFor == heard.From;
+        bool isPreVote = received.Kind == MessageKind.PreVoteRequest;
+        (LogPosition last, NodeIdentity voter, bool isInvited) = Read(received);
+        bool isRepeated = !isPreVote && received.Term == before.Term && before.VotedFor == received.From;
         bool mayProtect = !isInvited && !isRepeated && campaigns.MayProtect(before, now);
-        if (told is null)
+        if (reported is null)
         {
-            if (!heard.IsValid || mayProtect) return;
-            throw new ViolationException($"WAIT {raft.Id} hears from no leader, but ignores the {heard.Kind} of {heard.From}");
+            if (!received.IsValid || mayProtect) return;
+            throw new ViolationException($"WAIT {raft.Id} hears from no leader, but ignores the {received.Kind} of {received.From}");
         }
 
-        if ((told.Candidate, told.Term, told.IsPreVote) != (heard.From, heard.Term, isPreVote))
-            throw new ViolationException($"TOLD {raft.Id} reports {told} for a {heard.Kind} of {heard.From} for term {heard.Term}");
-        if (told.Refusal is not { } rejection)
+        if ((reported.Candidate, reported.Term, reported.IsPreVote) != (received.From, received.Term, isPreVote))
+            throw new ViolationException($"TOLD {raft.Id} reports {reported} for a {received.Kind} of {received.From} for term {received.Term}");
+        if (reported.Refusal is not { } rejection)
         {
             bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
-            if (disturbs || heard.Term < before.Term || last < raft.Log.Last || !raft.Counts)
-                throw new ViolationException($"TERM {raft.Id} grants the {heard.Kind} of {heard.From} for term {heard.Term}, which cannot win or disturbs a leader");
+            if (disturbs || received.Term < before.Term || last < raft.Log.Last || !raft.Counts)
+                throw new ViolationException($"TERM {raft.Id} grants the {received.Kind} of {received.From} for term {received.Term}, which cannot win or disturbs a leader");
             return;
         }
 
-        bool isTaken = heard.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != heard.From);
-        bool hasReason = heard.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
+        bool isTaken = received.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != received.From);
+        bool hasReason = received.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
 
         // A node that is waiting for its disk could not yet vote in a later term.
-        hasReason |= isPreVote && heard.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
+        hasReason |= isPreVote && received.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
         if (!hasReason)
-            throw new ViolationException($"WAIT {raft.Id} rejects the {heard.Kind} of {heard.From} for term {heard.Term} without a valid reason: '{rejection}'");
+            throw new ViolationException($"WAIT {raft.Id} rejects the {received.Kind} of {received.From} for term {received.Term} without a valid reason: '{rejection}'");
     }
 
-    private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame heard)
+    private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame received)
     {
-        if (heard.Kind == MessageKind.PreVoteRequest && heard.As<PreVoteRequest>() is var question) return (question.LastLog, question.Voter, false);
-        VoteRequest request = heard.As<VoteRequest>();
+        if (received.Kind == MessageKind.PreVoteRequest && received.As<PreVoteRequest>() is var question) return (question.LastLog, question.Voter, false);
+        VoteRequest request = received.As<VoteRequest>();
         return (request.LastLog, request.Voter, request.LeadershipTransfer);
     }
 }

@@ -43,7 +43,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
     public void Check(SnapshotSection section, byte[] piece, ref DeterministicRandom random)
     {
         var model = new PieceModel(piece);
-        if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest said) is not { } applier)
+        if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest reported) is not { } applier)
             throw Wrong(section, piece, "was written, but is malformed or rejected");
         if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= _options.PieceBytes)
             throw Wrong(section, piece, "extends beyond its size");
@@ -60,7 +60,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
             Digests digests = DigestsOf(other, default);
             if (digests.Whole == truth.Whole || (section == SnapshotSection.State && digests.Chain == truth.Chain))
                 throw Wrong(section, changed, "was changed, but has a digest of the original state");
-            if (round == 0 && Restore(section, changed, out _, said) is not null)
+            if (round == 0 && Restore(section, changed, out _, reported) is not null)
                 throw Wrong(section, changed, "was changed, but is accepted with the digest of the original");
         }
     }
@@ -109,7 +109,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
     private PieceForm Read(PieceModel model, SnapshotSection section) => section == SnapshotSection.State ? model.ReadRecords() : model.ReadSessions(_options);
 
     /// <summary>Returns a replica that is restored from this piece alone, or null if the piece is rejected.</summary>
-    private Applier? Restore(SnapshotSection section, byte[] piece, out SnapshotDigest digest, SnapshotDigest? said = null, Difference difference = default)
+    private Applier? Restore(SnapshotSection section, byte[] piece, out SnapshotDigest digest, SnapshotDigest? reported = null, Difference difference = default)
     {
         var store = new KeyValueStore(PieceBytesMax, plan.TreeFill);
         var applier = new Applier(store, _options with { PieceBytes = PieceBytesMax }, digestSpacing: 4);
@@ -121,7 +121,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
         try
         {
             restore.Read(section, piece);
-            digest = said ?? new SnapshotDigest(difference == Difference.Past ? 1UL : 0, restore.StateDigest, sessions.Value(), TimeSpan.Zero);
+            digest = reported ?? new SnapshotDigest(difference == Difference.Past ? 1UL : 0, restore.StateDigest, sessions.Value(), TimeSpan.Zero);
             digest.Write(bytes);
             restore.Read(SnapshotSection.Digest, bytes.WrittenSpan);
         }

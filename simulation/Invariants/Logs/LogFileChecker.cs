@@ -100,14 +100,14 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     public void OnSynced(bool isFinished)
     {
         if (isFinished) _copy?.OnFinished();
-        if (_copy is not null && VoteCopy.Read(disk) is { } said) _copy.OnSynced(said, _records is { } last ? AddressBehind(last) : null);
+        if (_copy is not null && VoteCopy.Read(disk) is { } stored) _copy.OnSynced(stored, _records is { } last ? AddressBehind(last) : null);
     }
 
     public void OnSyncBegun() => _copy?.OnSyncBegun(_records is { } last ? AddressBehind(last) : null);
 
     public void OnSyncEnded()
     {
-        if (_copy is not null && VoteCopy.Read(disk) is { } said) _copy.OnSyncEnded(said);
+        if (_copy is not null && VoteCopy.Read(disk) is { } stored) _copy.OnSyncEnded(stored);
     }
 
     private static long AddressBehind(in DiskOperation write) =>

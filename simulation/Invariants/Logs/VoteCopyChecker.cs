@@ -42,21 +42,21 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     /// <summary>
     /// Checks that a background sync vouches for nothing that was written after it began. The check is skipped after any additional sync, which covers more.
     /// </summary>
-    public void OnSyncEnded(VoteCopy said)
+    public void OnSyncEnded(VoteCopy stored)
     {
-        if (_segmentSyncs > 1 || _covered is not { } covered || (said.Reach, said.Committed) == covered) return;
-        throw new ViolationException($"COPY {node} has synced up to {covered} in the background, but the vote copy contains {said}");
+        if (_segmentSyncs > 1 || _covered is not { } covered || (stored.Reach, stored.Committed) == covered) return;
+        throw new ViolationException($"COPY {node} has synced up to {covered} in the background, but the vote copy contains {stored}");
     }
 
     /// <summary>Records that the log was closed cleanly, so that nothing is only in memory.</summary>
     public void OnFinished() => _isInMemory = false;
 
-    /// <param name="said">The contents of the copy, as read from its file.</param>
+    /// <param name="stored">The contents of the copy, as read from its file.</param>
     /// <param name="end">The address after the last record, or null if it is unknown.</param>
-    public void OnSynced(VoteCopy said, long? end)
+    public void OnSynced(VoteCopy stored, long? end)
     {
         byte whole = _isInMemory ? VoteCopy.WholeInMemory : VoteCopy.Whole;
-        VoteCopy due = _due with { Reach = end ?? said.Reach, Standing = _isRecovering ? _due.Standing : whole };
-        if (said != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {said}; it should contain {due}");
+        VoteCopy due = _due with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _due.Standing : whole };
+        if (stored != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {stored}; it should contain {due}");
     }
 }

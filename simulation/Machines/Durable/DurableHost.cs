@@ -73,9 +73,9 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         string? open = replica.Code!.Durable!.Directories.Current?.Path;
 
         // A missing directory cannot be opened, so only the message names it.
-        bool isHarmed = Disk.Faulted.Any(name => name == open || Says(replica, name[^16..]));
-        bool hasFailed = open is not null && Disk.Failed.Contains(open) && Says(replica, DurableMachine.Injected);
-        bool hadFailedSync = Disk.Failed.Any(name => Says(replica, StateDirectory.EarlierSyncFailure(name).Message));
+        bool isHarmed = Disk.Faulted.Any(name => name == open || CauseContains(replica, name[^16..]));
+        bool hasFailed = open is not null && Disk.Failed.Contains(open) && CauseContains(replica, DurableMachine.Injected);
+        bool hadFailedSync = Disk.Failed.Any(name => CauseContains(replica, StateDirectory.EarlierSyncFailure(name).Message));
         if (isHarmed || hasFailed || hadFailedSync || IsCheckpointOutdated(replica) || IsMismatchExpected(replica)) return;
         throw new ViolationException($"OWN {node.Id} rejects files to which nothing has happened: {replica.Fault!.Cause} (U15)");
     }
@@ -91,7 +91,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public bool HasLeftovers(Replica replica) => replica.Code?.Durable is { } durable
         && Disk.DirectoriesOf(replica.Name).Any(name => name != durable.Directories.Current?.Path && !Disk.IsReferenced(name));
 
-    private static bool Says(Replica replica, string text) => replica.Fault!.Cause.Contains(text, StringComparison.Ordinal);
+    private static bool CauseContains(Replica replica, string text) => replica.Fault!.Cause.Contains(text, StringComparison.Ordinal);
 
     private double FaultChance() => world.IsSettled ? 0 : plan.Application.FileFaultPercent / 100.0;
 
@@ -104,10 +104,10 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (!node.IsCorrupted || replica.LastGoodState?.Header.Files is not { } files) return false;
         string directory = MachineDisk.NameOf(replica.Name, files.Directory);
         return !Disk.Files.Exists(directory)
-            || (Says(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
+            || (CauseContains(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
     }
 
     /// <summary>Whether the files continue with an entry that an accepted loss has removed, or differ because of a skip or an adoption.</summary>
-    private bool IsMismatchExpected(Replica replica) => Says(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next
+    private bool IsMismatchExpected(Replica replica) => CauseContains(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next
         && (!node.Home.States.Contains(new LogPosition(next.Term, next.Index)) || node.Home.OperatorOf(replica.Name)?.HasOverruled == true);
 }

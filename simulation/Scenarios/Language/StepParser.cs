@@ -344,10 +344,10 @@ internal sealed class StepParser(RunPlan plan)
     private ForgeStep ReadForgery(Words words)
     {
         Link link = words.Link(plan, words.Next("a link"));
-        string said = words.Next("the kind of forgery");
-        bool isKnown = Enum.TryParse(said.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Forgery what) && Enum.IsDefined(what);
+        string kindName = words.Next("the kind of forgery");
+        bool isKnown = Enum.TryParse(kindName.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Forgery what) && Enum.IsDefined(what);
         if (!isKnown)
-            throw words.Wrong($"'{said}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
+            throw words.Wrong($"'{kindName}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
         return new ForgeStep(link.To, link.From, what, words.Skip("by") ? words.Number("number", 1, 1L << 40) : 1);
     }
 

@@ -26,8 +26,8 @@ internal sealed class SimplerRuns(Attempts attempts)
     /// <summary>Round-trips a plan through the scenario language, so that the candidate has only what a scenario can express.</summary>
     public static Candidate AsScenario(RunPlan plan, IReadOnlyList<Preset> presets, RunScript recording)
     {
-        Scenario said = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, [])).With(plan.Machine);
-        return new Candidate(said.Plan with { SafetyPhase = plan.SafetyPhase, Aftermath = plan.Aftermath }, presets, Decision.Of(recording));
+        Scenario parsed = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, [])).With(plan.Machine);
+        return new Candidate(parsed.Plan with { SafetyPhase = plan.SafetyPhase, Aftermath = plan.Aftermath }, presets, Decision.Of(recording));
     }
 
     /// <summary>

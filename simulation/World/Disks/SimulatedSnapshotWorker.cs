@@ -36,7 +36,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     public bool IsReceivedWhole => _results.Any(result => result is SnapshotResult.Received);
 
     /// <summary>Whether a snapshot, either the node's own or a leader's, is durable but the node has not been notified yet.</summary>
-    public bool HasUnheardSnapshot => _results.Any(result => result is SnapshotResult.Saved or SnapshotResult.Received);
+    public bool HasUnreportedSnapshot => _results.Any(result => result is SnapshotResult.Saved or SnapshotResult.Received);
 
     /// <summary>Whether the worker has nothing to do, and the node has received all results.</summary>
     public bool IsIdle => !_work!.HasWork && _results.Count == 0;

@@ -14,9 +14,9 @@ namespace DEngine.Simulation.World.Network;
 
 /// <summary>Writes frames that no correct node would send, each chosen so that its receiver knows enough to detect the forgery.</summary>
 /// <param name="liar">The faulty sender. It must be running.</param>
-/// <param name="hearer">The receiver. It must be running.</param>
+/// <param name="receiver">The receiver. It must be running.</param>
 /// <param name="network">The network, which knows the requests that the receiver has sent to other nodes.</param>
-internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, SimulatedNetwork network)
+internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, SimulatedNetwork network)
 {
     /// <summary>The last term that can be encoded. No election is possible after it.</summary>
     private const long TermsEnd = 1L << 48;
@@ -24,40 +24,40 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
     private const long BeyondReason = 1L << 50;
 
     private readonly FrameBuffer _frame = new();
-    private readonly RaftNode _hearer = hearer.Node!.Raft;
+    private readonly RaftNode _receiver = receiver.Node!.Raft;
 
-    private bool IsLeading => _hearer.Leader == liar.Id && !_hearer.IsLeader;
+    private bool IsLeading => _receiver.Leader == liar.Id && !_receiver.IsLeader;
 
-    private bool IsLedByAnother => _hearer.IsLeader || (!_hearer.Leader.IsNone && _hearer.Leader != liar.Id);
+    private bool IsLedByAnother => _receiver.IsLeader || (!_receiver.Leader.IsNone && _receiver.Leader != liar.Id);
 
     /// <summary>The last entry that the receiver considers committed.</summary>
-    private LogPosition Committed => new(_hearer.Log.TryTermAt(_hearer.CommitIndex, out long term) ? term : 0, _hearer.CommitIndex);
+    private LogPosition Committed => new(_receiver.Log.TryTermAt(_receiver.CommitIndex, out long term) ? term : 0, _receiver.CommitIndex);
 
     /// <summary>Returns the forged frame, or null if the receiver could not currently detect the forgery or a correct node might send the frame.</summary>
     public byte[]? Write(Forgery what, long by)
     {
         _frame.Reset();
-        if (_hearer.Term == 0 || !IsImpossible(what)) return null;
-        Write(what, _hearer.Term, by);
+        if (_receiver.Term == 0 || !IsImpossible(what)) return null;
+        Write(what, _receiver.Term, by);
         return _frame.WrittenSpan.IsEmpty ? null : _frame.WrittenSpan.ToArray();
     }
 
     private bool IsImpossible(Forgery what) => what switch
     {
         Forgery.SecondHeartbeat or Forgery.SecondAppend or Forgery.SecondSnapshot => IsLedByAnother,
-        Forgery.SecondHandOver => IsLedByAnother && !_hearer.IsLeader,
+        Forgery.SecondHandOver => IsLedByAnother && !_receiver.IsLeader,
         Forgery.UnreadableMembers or Forgery.MisfitChunk => IsLeading,
-        Forgery.ChangedEntry or Forgery.DeniedEntry => IsLeading && _hearer.CommitIndex > 0 && _hearer.AgreedIndex >= _hearer.CommitIndex,
-        Forgery.WrongMajority => IsLeading && hearer.Node!.AppliedIndex > 0 && !hearer.HasDiverged && !liar.HasDiverged,
-        Forgery.UnstartedRound or Forgery.UnmadeEntry or Forgery.UnsentEntry => _hearer.IsLeader,
-        Forgery.StolenRead or Forgery.StolenCommand => IsLedByAnother && !_hearer.IsLeader,
-        Forgery.UnaskedFill => !hearer.Node!.IsFilling,
+        Forgery.ChangedEntry or Forgery.DeniedEntry => IsLeading && _receiver.CommitIndex > 0 && _receiver.AgreedIndex >= _receiver.CommitIndex,
+        Forgery.WrongMajority => IsLeading && receiver.Node!.AppliedIndex > 0 && !receiver.HasDiverged && !liar.HasDiverged,
+        Forgery.UnstartedRound or Forgery.UnmadeEntry or Forgery.UnsentEntry => _receiver.IsLeader,
+        Forgery.StolenRead or Forgery.StolenCommand => IsLedByAnother && !_receiver.IsLeader,
+        Forgery.UnaskedFill => !receiver.Node!.IsFilling,
         _ => true,
     };
 
     private void Write(Forgery what, long term, long by)
     {
-        long last = _hearer.Log.LastIndex;
+        long last = _receiver.Log.LastIndex;
         switch (what)
         {
             case Forgery.SecondHeartbeat:
@@ -79,16 +79,16 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
                 else MessageEncoder.Write(_frame, Notice(RecoveryStep.Contradiction, 0) with { Last = other });
                 break;
             case Forgery.WrongMajority:
-                Node node = hearer.Node!;
+                Node node = receiver.Node!;
                 MessageEncoder.Write(_frame, new DigestNotice(term, node.AppliedIndex, node.Digest ^ (ulong)by, ByMajority: true));
                 break;
             case Forgery.UnreadableMembers:
-                Append(term, _hearer.Log.Last, EntryKind.Membership, UnreadableMembers.Write(by + last));
+                Append(term, _receiver.Log.Last, EntryKind.Membership, UnreadableMembers.Write(by + last));
                 break;
             case Forgery.MisfitChunk:
                 foreach (PeerProgress peer in liar.Node!.Raft.Peers)
                 {
-                    if (peer.Id == hearer.Id && peer.Transfer is { Snapshot: { Bytes: > 1 } snapshot })
+                    if (peer.Id == receiver.Id && peer.Transfer is { Snapshot: { Bytes: > 1 } snapshot })
                         MessageEncoder.Write(_frame, new SnapshotChunk(term, snapshot, snapshot.Bytes - 1), new(new byte[1]));
                 }
 
@@ -101,11 +101,11 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
 
     private void WriteResponse(Forgery what, long term, long by)
     {
-        long last = _hearer.Log.LastIndex;
+        long last = _receiver.Log.LastIndex;
         switch (what)
         {
             case Forgery.UnstartedRound:
-                MessageEncoder.Write(_frame, new HeartbeatResponse(term, _hearer.Round + by, liar.Identity));
+                MessageEncoder.Write(_frame, new HeartbeatResponse(term, _receiver.Round + by, liar.Identity));
                 break;
             case Forgery.UnmadeEntry:
                 MessageEncoder.Write(_frame, new AppendAccepted(term, new LogPosition(term, last + by), 0, 0, liar.Identity));
@@ -123,11 +123,11 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
                 MessageEncoder.Write(_frame, new VoteResponse(term, Granted: true, new NodeIdentity((ulong)by), liar.Identity));
                 break;
             case Forgery.StolenRead:
-                if (network.LastRequestId(hearer.Position, MessageKind.ReadIndexRequest) is { } read)
+                if (network.LastRequestId(receiver.Position, MessageKind.ReadIndexRequest) is { } read)
                     MessageEncoder.Write(_frame, new ReadIndexResponse(read, 0));
                 break;
             case Forgery.StolenCommand:
-                if (network.LastRequestId(hearer.Position, MessageKind.ForwardedCommand) is { } command)
+                if (network.LastRequestId(receiver.Position, MessageKind.ForwardedCommand) is { } command)
                     MessageEncoder.Write(_frame, new ForwardedResult(command, CommandStatus.Applied));
                 break;
             case Forgery.UnaskedFill:
@@ -135,7 +135,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
                 MessageEncoder.Write(_frame, new FillAnswer(new LogPosition(term, last + by + 1), new LogPosition(term, last + by - 1), 1), new(entries));
                 break;
             case Forgery.CopyOfDirectory:
-                MessageEncoder.Write(_frame, new PreVoteRequest(term + 1, new LogPosition(term, last + by), liar.Identity, _hearer.Identity));
+                MessageEncoder.Write(_frame, new PreVoteRequest(term + 1, new LogPosition(term, last + by), liar.Identity, _receiver.Identity));
                 break;
             case Forgery.UnaskedReport:
                 MessageEncoder.Write(_frame, Notice(RecoveryStep.Answer, (ulong)by));
@@ -150,5 +150,5 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
         new([new Entry(new LogPosition(term, previous.Index + 1), kind, payload)]));
 
     private RecoveryNotice Notice(RecoveryStep step, ulong id) =>
-        new(_hearer.Term, step, id, LogPosition.Origin, RecoveryReason.None, KnowsLeader: false, MayLead: true, liar.Identity);
+        new(_receiver.Term, step, id, LogPosition.Origin, RecoveryReason.None, KnowsLeader: false, MayLead: true, liar.Identity);
 }

@@ -104,7 +104,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     {
         if (number == 0 || node.Node is null) return;
         SimulatedWire wire = Of(number);
-        if (wire.State is WireState.Open or WireState.Silent) TellOfEnd(wire);
+        if (wire.State is WireState.Open or WireState.Silent) NotifyClosed(wire);
     }
 
     /// <summary>Returns when a response that is sent now arrives at the client, or null if it never does.</summary>
@@ -130,7 +130,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         foreach (SimulatedWire wire in _wires)
         {
             if (wire.Endpoint != node.Position || wire.IncarnationNumber != node.IncarnationNumber || wire.State is WireState.HungUp or WireState.Closed) continue;
-            if (hasPower && wire.State != WireState.Silent) TellOfEnd(wire);
+            if (hasPower && wire.State != WireState.Silent) NotifyClosed(wire);
             wire.State = WireState.Silent;
         }
     }
@@ -173,10 +173,10 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     private void Reset(SimulatedWire wire)
     {
         wire.State = WireState.Silent;
-        TellOfEnd(wire);
+        NotifyClosed(wire);
     }
 
-    private void TellOfEnd(SimulatedWire wire) => world.Queue.After(plan.Network.DelayMin, Event(wire, EventKind.WireCloses));
+    private void NotifyClosed(SimulatedWire wire) => world.Queue.After(plan.Network.DelayMin, Event(wire, EventKind.WireCloses));
 
     private static void FallSilent(SimulatedWire wire) => wire.State = WireState.Silent;
 

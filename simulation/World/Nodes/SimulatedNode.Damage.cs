@@ -147,7 +147,7 @@ internal sealed partial class SimulatedNode
     {
         // A torn write may have been mistaken for corruption.
         Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Whole;
-        if ((IsCorrupted || Durable.SaysRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
+        if ((IsCorrupted || Durable.IsMarkedRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
     }
 
     /// <summary>Tries a startup on a copy of the disk. Returns a description of the corruption that it finds, or an empty string if there is none.</summary>

@@ -47,8 +47,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// </summary>
     private readonly HashSet<(int From, Incarnation Life)> _greeted = [];
 
-    private SimulatedFrame? _hears;
-    private TimeSpan? _saidWitnessIsAheadAt;
+    private SimulatedFrame? _currentFrame;
+    private TimeSpan? _reportedWitnessAheadAt;
     private bool _isMajorityLost;
 
     /// <summary>The health of the running node, as a host would see it.</summary>
@@ -64,7 +64,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IsCatchingUp = Running.Lag.Stage != LagStage.None,
     };
 
-    public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
+    public bool ReportsWitnessAhead => _world.Queue.Now - _reportedWitnessAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
     /// <summary>The total size of the received frames with entries or snapshot chunks, over all the node's incarnations.</summary>
     public long BulkBytesReceived { get; private set; }
@@ -83,7 +83,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (frame.Status != FrameStatus.Frame) throw new ViolationException($"WIRE {Id} received a frame that does not parse: {frame}");
         HardState before = Running.Raft.HardState;
         string? reason = _world.Directories.OnArriving(this, from, sent);
-        _hears = sent;
+        _currentFrame = sent;
         if (FrameFormat.KindOf(sent.Bytes) is MessageKind.AppendRequest or MessageKind.SnapshotChunk) BulkBytesReceived += sent.Bytes.Length;
         long committed = Running.Raft.CommitIndex;
         NodeId leader = Running.Raft.Leader;
@@ -91,7 +91,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
         _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
-        int told = Running.Raft.Effects.Events.Count;
+        int eventsBefore = Running.Raft.Effects.Events.Count;
         if (sent.Sender.Stamp.AuthenticationRule != default && _greeted.Add((from, sent.Sender.Stamp.Incarnation))) Running.Authentication.OnHandshake(sent.Sender.Stamp);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.IncarnationAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
@@ -104,7 +104,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _administration.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes);
 
         // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
-        bool isOutdated = Running.Raft.Effects.Events.FindIndex(told, happened => happened is OutdatedProgram) >= 0;
+        bool isOutdated = Running.Raft.Effects.Events.FindIndex(eventsBefore, happened => happened is OutdatedProgram) >= 0;
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
         if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
         OnInput();
@@ -511,7 +511,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case WitnessEvent { Stage: WitnessStage.NotAgreed, Peer: var peer } when !IsWitness:
                 throw new ViolationException($"WIT {peer} sends entries without data to {Id}, which is not a witness");
             case WitnessEvent { Stage: WitnessStage.Ahead }:
-                _saidWitnessIsAheadAt = _world.Queue.Now;
+                _reportedWitnessAheadAt = _world.Queue.Now;
                 break;
             case OutdatedProgram outdated when !HasForeignDirectory:
                 _world.Levels.OnOutdated(Id, outdated);
@@ -533,7 +533,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.Divergence.OnDigestMismatch(this);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
-                if (!_hears!.IsForged) throw new ViolationException($"WIRE {Id} cannot decode a frame of {from}: {reason}");
+                if (!_currentFrame!.IsForged) throw new ViolationException($"WIRE {Id} cannot decode a frame of {from}: {reason}");
                 Rejected++;
                 break;
         }

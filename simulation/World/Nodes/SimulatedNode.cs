@@ -130,7 +130,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Whether a snapshot is durable, but the log entries that it covers have not been dropped from the disk yet.</summary>
     public bool IsDropping => Node is { Raft: var raft }
-        && (_snapshots.HasUnheardSnapshot || _isDropDue || raft.Effects.Persist.DropBefore is not null || _dropTicket > raft.DurableTicket);
+        && (_snapshots.HasUnreportedSnapshot || _isDropDue || raft.Effects.Persist.DropBefore is not null || _dropTicket > raft.DurableTicket);
 
     /// <summary>The running node; null while the process is down.</summary>
     public Node? Node { get; private set; }
@@ -145,7 +145,7 @@ internal sealed partial class SimulatedNode
     public bool IsResponsiveAt(TimeSpan at) => Node is not null && PausedUntil <= at;
 
     /// <summary>Whether the node may be missing acknowledged data, whether or not it has found out yet.</summary>
-    public bool IsIncomplete => _hasLostPower || Durable.IsIncomplete || Durable.SaysRecovering;
+    public bool IsIncomplete => _hasLostPower || Durable.IsIncomplete || Durable.IsMarkedRecovering;
 
     /// <summary>The state in which the node is left when the safety phase ends.</summary>
     public Aftermath Aftermath { get; set; }
@@ -223,7 +223,7 @@ internal sealed partial class SimulatedNode
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife incarnation = BeginOwnIncarnation();
-        StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.SaysRecovering ? CreateStartupChecker() : null;
+        StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.IsMarkedRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Corruption = startupChecker?.Corruption ?? default };
         _truth = _truth with { Identity = incarnation.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });

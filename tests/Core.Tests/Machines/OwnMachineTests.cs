@@ -8,7 +8,7 @@ namespace DEngine.Core.Tests.Machines;
 
 public sealed class OwnMachineTests : IStateMachineObserver
 {
-    private readonly List<string> _told = [];
+    private readonly List<string> _reported = [];
     private long _index;
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
         Assert.False(NamedStateMachine.TryReadReply(Apply(from, For("a", large)), out _));
         Assert.True(NamedStateMachine.TryReadReply(Apply(from, For("b", "small")), out _));
         Copy(from, to);
-        Assert.Equal((large, "small", "restored"), (a.State.Single(), b.State.Single(), _told.Single()));
+        Assert.Equal((large, "small", "restored"), (a.State.Single(), b.State.Single(), _reported.Single()));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class OwnMachineTests : IStateMachineObserver
         notes.DecodeReply(Apply(set, For("n", "throw")).AsSpan(1), out string? failure);
         Apply(set, For("n", "kept"));
         Assert.Equal((nameof(TimeoutException), "kept"), (failure, notes.State.Single()));
-        Assert.Equal(["failed 1", "kept"], _told);
+        Assert.Equal(["failed 1", "kept"], _reported);
         Assert.Throws<FileNotFoundException>(() => Apply(set, For("n", "local")));
     }
 
@@ -92,11 +92,11 @@ public sealed class OwnMachineTests : IStateMachineObserver
         Assert.False(new Sink<DayOfWeek>().CanApply(new Sink<ConsoleColor>().Encode(ConsoleColor.Red)));
     }
 
-    void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _told.Add(emitted.Text);
+    void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _reported.Add(emitted.Text);
 
-    void IStateMachineObserver.OnRestored() => _told.Add("restored");
+    void IStateMachineObserver.OnRestored() => _reported.Add("restored");
 
-    void IStateMachineObserver.OnFailed(long index, Exception failure) => _told.Add($"failed {index}");
+    void IStateMachineObserver.OnFailed(long index, Exception failure) => _reported.Add($"failed {index}");
 
     private static byte[] For(string name, string command) => [.. MachineName.ToPrefix(name), .. new Notes().Encode(command)];
 

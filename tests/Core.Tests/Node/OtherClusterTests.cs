@@ -79,9 +79,9 @@ public sealed class OtherClusterTests
         return node;
     }
 
-    private void Greet(Node node, uint peer, DirectoryStamp said)
+    private void Greet(Node node, uint peer, DirectoryStamp reported)
     {
-        node.OnGreeting(new NodeId(peer), said, _now);
+        node.OnGreeting(new NodeId(peer), reported, _now);
         node.Pump(_now);
     }
 

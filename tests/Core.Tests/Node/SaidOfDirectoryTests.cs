@@ -11,7 +11,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.Tests.Nodes;
 
 /// <summary>A receiver checks a frame against its sender's directory stamp, so the stamp must be accurate for each frame (Z6).</summary>
-public sealed class SaidOfDirectoryTests
+public sealed class DirectoryStampTests
 {
     private static readonly NodeId Leader = new(2);
     private static readonly HistoryId Formed = new(4, 5, 6);

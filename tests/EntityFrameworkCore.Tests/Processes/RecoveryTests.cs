@@ -84,7 +84,7 @@ public sealed class RecoveryTests : IDisposable
         _bank.Founder = survivor;
         string program = Path.Combine(AppContext.BaseDirectory, "DEngine.EntityFrameworkCore.Tests");
         using (RealNode command = RealNode.Run(program, "--config", _bank.Configure(survivor), "dengine-recover", "--yes"))
-            Assert.True(await command.WaitForExitAsync() == 0, command.Said);
+            Assert.True(await command.WaitForExitAsync() == 0, command.Output);
         foreach (int node in Nodes) _bank.Start(node);
         await _bank.TransferAsync(10, at: survivor);
         await _bank.AssertAllTransfersAsync();

@@ -135,18 +135,18 @@ public sealed class AuthenticationTests
         string text = await File.ReadAllTextAsync(path);
         JsonElement[] lines = [.. text.TrimEnd().Split('\n').Select(line => JsonSerializer.Deserialize<JsonElement>(line))];
         string[] fields = ["event", "user", "from", "operation", "role", "outcome"];
-        string[] told = [.. lines.Select(line => string.Join(' ', fields.Select(name => line.TryGetProperty(name, out JsonElement value) ? value.GetString() : null).OfType<string>()))];
-        Assert.Contains("change enable ok", told);
-        Assert.Contains("login root 192.0.2.1 ok", told);
-        Assert.Contains("change root add_role a \"quoted\" role ok", told);
-        Assert.Contains("login 192.0.2.1 unauthenticated", told);
-        Assert.Contains("refusal app 127.0.0.1 put permission_denied", told);
-        Assert.Contains("refusal app 127.0.0.1 list_users permission_denied", told);
-        Assert.Contains("refusal 192.0.2.1 get_role unauthenticated", told);
-        Assert.Contains("change root disable ok", told);
+        string[] reported = [.. lines.Select(line => string.Join(' ', fields.Select(name => line.TryGetProperty(name, out JsonElement value) ? value.GetString() : null).OfType<string>()))];
+        Assert.Contains("change enable ok", reported);
+        Assert.Contains("login root 192.0.2.1 ok", reported);
+        Assert.Contains("change root add_role a \"quoted\" role ok", reported);
+        Assert.Contains("login 192.0.2.1 unauthenticated", reported);
+        Assert.Contains("refusal app 127.0.0.1 put permission_denied", reported);
+        Assert.Contains("refusal app 127.0.0.1 list_users permission_denied", reported);
+        Assert.Contains("refusal 192.0.2.1 get_role unauthenticated", reported);
+        Assert.Contains("change root disable ok", reported);
         Assert.DoesNotContain("secret", text, StringComparison.Ordinal);
         Assert.DoesNotContain(token, text, StringComparison.Ordinal);
-        int flood = told.Count(line => line.Contains("flood", StringComparison.Ordinal));
+        int flood = reported.Count(line => line.Contains("flood", StringComparison.Ordinal));
         Assert.InRange(flood, 1, 10_000);
         Assert.Equal(100_000 - flood, lines.Sum(line => line.TryGetProperty("dropped", out JsonElement dropped) ? dropped.GetInt32() : 0));
     }
@@ -158,16 +158,16 @@ public sealed class AuthenticationTests
         await using DEngineClient native = cluster.Connect("app");
         foreach (IKeyValueClient app in new[] { native, cluster.Any.ClientWith(await cluster.Any.TokenOfAsync("app")) })
         {
-            await SaysAsync("put on the key \"a?[2J\".", async () => await app.PutAsync("a\e[2J", "v"));
-            await SaysAsync("get on the key \"b\".", async () => await app.GetAsync("b"));
-            await SaysAsync("scan on the prefix \"c/\".", async () => await app.ScanAsync("c/"));
-            await SaysAsync("range on the keys from \"d\" to \"f\".", async () => await app.GetRangeAsync(KeyRange.Between("d", "f")));
-            await SaysAsync("watch on all keys.", async () => await app.WatchAsync(KeyRange.All).FirstAsync());
-            await SaysAsync("txn on the key \"g\", the key \"h\".", async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
-            await SaysAsync("get_user. Nothing was done. This operation requires the root role.", () => app.Auth.GetUserAsync(new string('x', 300)));
+            await AssertErrorContainsAsync("put on the key \"a?[2J\".", async () => await app.PutAsync("a\e[2J", "v"));
+            await AssertErrorContainsAsync("get on the key \"b\".", async () => await app.GetAsync("b"));
+            await AssertErrorContainsAsync("scan on the prefix \"c/\".", async () => await app.ScanAsync("c/"));
+            await AssertErrorContainsAsync("range on the keys from \"d\" to \"f\".", async () => await app.GetRangeAsync(KeyRange.Between("d", "f")));
+            await AssertErrorContainsAsync("watch on all keys.", async () => await app.WatchAsync(KeyRange.All).FirstAsync());
+            await AssertErrorContainsAsync("txn on the key \"g\", the key \"h\".", async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
+            await AssertErrorContainsAsync("get_user. Nothing was done. This operation requires the root role.", () => app.Auth.GetUserAsync(new string('x', 300)));
         }
 
-        static async Task SaysAsync(string text, Func<Task> request) =>
+        static async Task AssertErrorContainsAsync(string text, Func<Task> request) =>
             Assert.Contains($"the user \"app\" do not allow {text}", (await Assert.ThrowsAsync<PermissionDeniedException>(request)).Message, StringComparison.Ordinal);
     }
 }

@@ -17,19 +17,19 @@ public sealed class EngineObserverTests
         using var metrics = new EngineMetrics(2);
         var members = new MembersLog(new NodeId(2), default, new Membership(new NodeId(2)), null, loggers);
         var observer = new EngineObserver(2, loggers, new ClusterBoard(_ => ""), metrics, members, "");
-        void Tell(RecoveryStage stage, params NodeId[] missing) =>
+        void Report(RecoveryStage stage, params NodeId[] missing) =>
             observer.OnEvent(new RecoveryEvent(stage, RecoveryReason.Damaged, LogPosition.Origin, LogPosition.Origin, missing));
 
-        Tell(RecoveryStage.MajorityLost);
-        Tell(RecoveryStage.MembersMissing, new NodeId(1));
+        Report(RecoveryStage.MajorityLost);
+        Report(RecoveryStage.MembersMissing, new NodeId(1));
         Assert.Equal("1", observer.MissingMembers);
-        Tell(RecoveryStage.MembersMissing);
+        Report(RecoveryStage.MembersMissing);
         Assert.Null(observer.MissingMembers);
         Assert.Single(loggers.LinesOf("DEngine.Engine"), line => line.Contains("No leader can be elected without", StringComparison.Ordinal));
         Assert.True(metrics.IsMajorityLost);
 
-        Tell(RecoveryStage.Ended);
-        Tell(RecoveryStage.MembersMissing);
+        Report(RecoveryStage.Ended);
+        Report(RecoveryStage.MembersMissing);
         Assert.False(metrics.IsRecovering);
     }
 

@@ -64,10 +64,10 @@ public sealed class LeadershipTests
         EmbeddedEngine watched = cluster.Running.First(engine => engine != leader && engine != target);
         watched.LeaderChanged += (_, change) => seen.Enqueue(change);
         using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
-        Task<LeaderInfo> told = FirstOfAsync(watched, change => change.Leader?.NodeId == target.NodeId, timeout.Token);
+        Task<LeaderInfo> reported = FirstOfAsync(watched, change => change.Leader?.NodeId == target.NodeId, timeout.Token);
 
         await leader.TransferLeadershipAsync(target.NodeId);
-        LeaderInfo now = await told;
+        LeaderInfo now = await reported;
         Assert.Equal((target.NodeId, cluster.EndpointOf((int)target.NodeId)), (now.NodeId, now.Address));
         Assert.Equal(target, await cluster.LeaderAsync());
         await Waiting.UntilAsync(() => seen.Any(change => change.Leader?.NodeId == target.NodeId));

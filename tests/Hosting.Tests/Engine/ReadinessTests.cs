@@ -32,7 +32,7 @@ public sealed class ReadinessTests
 
         // This is half of the request timeout.
         TimeSpan atOnce = TimeSpan.FromSeconds(10);
-        string[] told =
+        string[] reported =
         [
             (await Assert.ThrowsAsync<NotReadyException>(() => older.Client.GetAsync("a", ReadConsistency.Linearizable).AsTask().WaitAsync(atOnce))).Message,
             (await Assert.ThrowsAsync<NotReadyException>(() => older.Client.GetAsync("a", ReadConsistency.Lease).AsTask().WaitAsync(atOnce))).Message,
@@ -41,14 +41,14 @@ public sealed class ReadinessTests
             (await Assert.ThrowsAsync<NotReadyException>(() => older.WriteSnapshotAsync(Stream.Null).WaitAsync(atOnce))).Message,
             (await older.GetReadinessAsync()).Reason!,
         ];
-        Assert.Contains($"dengine replace {follower}", Assert.Single(told.Distinct()), StringComparison.Ordinal);
+        Assert.Contains($"dengine replace {follower}", Assert.Single(reported.Distinct()), StringComparison.Ordinal);
         Assert.Null(await older.Client.GetAsync("a", ReadConsistency.Eventual));
 
         InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => older.AcceptLossAsync());
-        Assert.EndsWith(told[0], rejected.Message, StringComparison.Ordinal);
+        Assert.EndsWith(reported[0], rejected.Message, StringComparison.Ordinal);
         using var soon = new CancellationTokenSource(100);
         OperationCanceledException waited = await Assert.ThrowsAsync<OperationCanceledException>(() => older.WaitReadyAsync(soon.Token));
-        Assert.EndsWith(told[0], waited.Message, StringComparison.Ordinal);
+        Assert.EndsWith(reported[0], waited.Message, StringComparison.Ordinal);
     }
 
     [Fact]

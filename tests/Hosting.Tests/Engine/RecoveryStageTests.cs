@@ -24,15 +24,15 @@ public sealed class RecoveryStageTests
         Directory.Delete(cluster.DirectoryOf(node), recursive: true);
         EmbeddedEngine empty = await StartNodeAsync(cluster, node, new Ballast(mayFinish));
 
-        string[] told =
+        string[] reported =
         [
             await UntilReasonAsync(empty, Receives),
             await UntilReasonAsync(empty, Builds),
             (await Assert.ThrowsAsync<NotReadyException>(() => empty.Client.PutAsync("a", "1").AsTask())).Message,
         ];
 
-        Assert.Matches(Builds, told[^1]);
-        Assert.All(told, text => Assert.DoesNotContain("dengine ", text, StringComparison.Ordinal));
+        Assert.Matches(Builds, reported[^1]);
+        Assert.All(reported, text => Assert.DoesNotContain("dengine ", text, StringComparison.Ordinal));
         mayFinish.Set();
         await empty.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }

@@ -14,11 +14,11 @@ public sealed class HaltTests
     public async Task A_command_that_fails_on_every_node_halts_only_its_machine_until_it_is_skipped()
     {
         await using EngineCluster cluster = await StartAsync(3, snapshotEntries: 30);
-        await Say(cluster.Any, "first");
-        var unknown = await Assert.ThrowsAsync<UnknownOutcomeException>(() => Say(cluster.Any, "poison"));
+        await ProposeAsync(cluster.Any, "first");
+        var unknown = await Assert.ThrowsAsync<UnknownOutcomeException>(() => ProposeAsync(cluster.Any, "poison"));
         long index = await HaltedEverywhereAsync(cluster);
         Assert.All(["\"notes\"", $"entry {index}", "OutOfMemoryException", "application's code"], part => Assert.Contains(part, unknown.Message, StringComparison.Ordinal));
-        await Assert.ThrowsAsync<StateMachineHaltedException>(() => Say(cluster.Any, "refused"));
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => ProposeAsync(cluster.Any, "refused"));
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(cluster.Any));
         await cluster.UntilLoggedAsync($"dengine machine skip notes {index}");
 
@@ -33,7 +33,7 @@ public sealed class HaltTests
         await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Any.SkipCommandAsync("notes", index - 1));
         await cluster.Any.SkipCommandAsync("notes", index);
         await cluster.Any.SkipCommandAsync("notes", index);
-        await Say(cluster.Any, "second");
+        await ProposeAsync(cluster.Any, "second");
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("first second", await ReadAsync(engine));
     }
 
@@ -41,11 +41,11 @@ public sealed class HaltTests
     public async Task A_node_that_halts_alone_takes_the_state_from_a_peer()
     {
         await using EngineCluster cluster = await StartAsync(3);
-        await Say(cluster.Any, "first");
+        await ProposeAsync(cluster.Any, "first");
         EmbeddedEngine unlucky = (await cluster.LeaderAsync()).NodeId == 1 ? cluster.Engines[1]! : cluster.Engines[0]!;
         unlucky.StateMachine<Notes>().Local.FailsOn = "second";
-        await Say(cluster.Any, "second");
-        await Say(cluster.Any, "third");
+        await ProposeAsync(cluster.Any, "second");
+        await ProposeAsync(cluster.Any, "third");
         await cluster.UntilLoggedAsync($"runs again on node {unlucky.NodeId}");
         Assert.Equal("first second third", await ReadAsync(unlucky));
     }
@@ -56,7 +56,7 @@ public sealed class HaltTests
     public async Task Replicas_that_differ_serve_nothing_until_one_state_is_adopted(string command)
     {
         await using EngineCluster cluster = await StartAsync(3);
-        await Say(cluster.Any, command);
+        await ProposeAsync(cluster.Any, command);
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1));
         var halted = await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(cluster.Any));
         Assert.InRange(halted.Message.IndexOf("application's code", StringComparison.Ordinal), 0, halted.Message.IndexOf("RAM", StringComparison.Ordinal));
@@ -64,7 +64,7 @@ public sealed class HaltTests
 
         string chosen = string.Join(' ', cluster.Engines[1]!.StateMachine<Notes>().Local.State.Lines);
         await cluster.Any.AdoptStateAsync("notes", 2);
-        await Say(cluster.Any, "later");
+        await ProposeAsync(cluster.Any, "later");
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal($"{chosen} later".Trim(), await ReadAsync(engine));
     }
@@ -73,7 +73,7 @@ public sealed class HaltTests
     public async Task An_operator_who_adopts_the_state_of_a_dead_node_is_prompted_to_choose_another()
     {
         await using EngineCluster cluster = await StartAsync(3);
-        await Say(cluster.Any, "random reply");
+        await ProposeAsync(cluster.Any, "random reply");
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1));
         EmbeddedEngine leader = await cluster.LeaderAsync();
         uint dead = (leader.NodeId % 3) + 1;
@@ -86,7 +86,7 @@ public sealed class HaltTests
         Assert.Contains($"dengine machine adopt notes {leader.NodeId}", notes!.Problem, StringComparison.Ordinal);
         await leader.AdoptStateAsync("notes", leader.NodeId);
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
-        await Say(leader, "later");
+        await ProposeAsync(leader, "later");
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("later", await ReadAsync(engine));
     }
 
@@ -94,8 +94,8 @@ public sealed class HaltTests
     public async Task A_state_that_cannot_be_saved_halts_its_machine_and_the_log_stays_short()
     {
         await using EngineCluster cluster = await StartAsync(1, snapshotEntries: 20);
-        await Say(cluster.Any, "first");
-        await Say(cluster.Any, "unsaveable");
+        await ProposeAsync(cluster.Any, "first");
+        await ProposeAsync(cluster.Any, "unsaveable");
         for (int i = 0; i < 60; i++) await cluster.Any.Client.PutAsync("key", $"{i}");
         await EngineCluster.UntilAsync(() => cluster.Any.Metrics.FirstIndex > 40);
         Assert.Contains("Extra", (await cluster.Any.GetStateMachinesAsync()).Single(machine => machine.Name == "notes").Problem, StringComparison.Ordinal);
@@ -114,8 +114,8 @@ public sealed class HaltTests
     public async Task The_directory_of_a_node_whose_machine_has_failed_can_be_saved(string command)
     {
         await using EngineCluster cluster = await StartAsync(1);
-        await Say(cluster.Any, "first");
-        _ = await Record.ExceptionAsync(() => Say(cluster.Any, command));
+        await ProposeAsync(cluster.Any, "first");
+        _ = await Record.ExceptionAsync(() => ProposeAsync(cluster.Any, command));
         await cluster.StopNodeAsync(1);
         using var backup = new MemoryStream();
         await EmbeddedEngine.SaveDirectoryAsync(cluster.DirectoryOf(1), backup, new EngineServices { StateMachines = cluster.StateMachines });
@@ -130,7 +130,7 @@ public sealed class HaltTests
     {
         await using var cluster = new EngineCluster(3, options => options.Snapshot.MaxLogBytesBeforeSnapshot = 1 << 20) { StateMachines = { ["notes"] = () => new Notes() } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
-        await Say(cluster.Any, "first");
+        await ProposeAsync(cluster.Any, "first");
         await cluster.StopNodeAsync(3);
         cluster.StateMachines.Clear();
         await cluster.StartNodeAsync(3);
@@ -138,7 +138,7 @@ public sealed class HaltTests
 
         var full = await Assert.ThrowsAsync<StateMachineHaltedException>(async () =>
         {
-            for (int i = 0; i < 2000; i++) await Say(cluster.Any, new string('x', 16 << 10));
+            for (int i = 0; i < 2000; i++) await ProposeAsync(cluster.Any, new string('x', 16 << 10));
         });
         Assert.Contains("node 3", full.Message, StringComparison.Ordinal);
         await cluster.Engines[2]!.Client.PutAsync("goes", "on");
@@ -148,7 +148,7 @@ public sealed class HaltTests
     public async Task The_proposer_receives_the_exception_that_a_command_threw()
     {
         await using EngineCluster cluster = await StartAsync(1);
-        var failed = await Assert.ThrowsAsync<ApplyFailedException>(() => Say(cluster.Any, "ordinary"));
+        var failed = await Assert.ThrowsAsync<ApplyFailedException>(() => ProposeAsync(cluster.Any, "ordinary"));
         Assert.Equal(("InvalidOperationException", "insufficient funds"), (failed.ExceptionType, failed.ExceptionMessage));
         Assert.Equal("", await ReadAsync(cluster.Any));
     }
@@ -158,14 +158,14 @@ public sealed class HaltTests
     {
         await using var cluster = new EngineCluster(1);
         var services = new EngineServices { StateMachines = { ["notes"] = () => new Notes() }, KnownLevel = FeatureLevel.First };
-        await using (EmbeddedEngine old = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services)) await Say(old, "first");
+        await using (EmbeddedEngine old = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services)) await ProposeAsync(old, "first");
         cluster.StateMachines["notes"] = () => new Notes();
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         var rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.RaiseVersionAsync("notes"));
         Assert.Equal(ErrorCodes.UpgradeRequired, rejected.Code);
 
         await engine.UpgradeAsync();
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => Say(engine, "poison"));
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => ProposeAsync(engine, "poison"));
         await engine.SkipCommandAsync("notes", await HaltedEverywhereAsync(cluster));
         Assert.Equal("first", await ReadAsync(engine));
     }
@@ -191,7 +191,7 @@ public sealed class HaltTests
         return entries.Distinct().Single()!.Value;
     }
 
-    private static async Task Say(EmbeddedEngine engine, string command) => await engine.StateMachine<Notes>().ProposeAsync(command);
+    private static async Task ProposeAsync(EmbeddedEngine engine, string command) => await engine.StateMachine<Notes>().ProposeAsync(command);
 
     private static async Task<string> ReadAsync(EmbeddedEngine engine) =>
         await engine.StateMachine<Notes>().ReadAsync(ReadConsistency.Linearizable, notes => string.Join(' ', notes.State.Lines));

@@ -81,13 +81,13 @@ public sealed class PatternTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
         await store.PutAsync("n/a", "1");
-        var heard = new TaskCompletionSource();
+        var received = new TaskCompletionSource();
         var deaf = new MeddlingClient(store);
 
         // As at a node of 0.3, this watch cannot be asked for progress.
         deaf.Watch = (keys, _, token) => store.WatchAsync(keys, new KeyWatchOptions { WithProgress = true }, token).Where(async (_, position, _) =>
         {
-            if (position > 0) await heard.Task.WaitAsync(token);
+            if (position > 0) await received.Task.WaitAsync(token);
             return true;
         });
         await using KeyView<int> view = await deaf.OpenJsonViewAsync<int>("n/");
@@ -96,7 +96,7 @@ public sealed class PatternTests
         Task<KeyViewState<int>> deleted = view.WaitForAsync((await store.DeleteAsync("n/a")).Revision).AsTask();
         await store.PutAsync("hourglass", "", TimeSpan.FromMilliseconds(200));
         await EngineCluster.UntilAsync(async () => await store.GetAsync("hourglass") is null);
-        heard.SetResult();
+        received.SetResult();
         Assert.Empty(await deleted.WaitAsync(EngineCluster.WaitLimit));
     }
 

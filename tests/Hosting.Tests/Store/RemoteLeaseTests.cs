@@ -83,8 +83,8 @@ public sealed class RemoteLeaseTests
         await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await cluster.StartNodeAsync(1);
 
-        InvalidRequestException told = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
-        Assert.Equal(ErrorCodes.HistoryChanged, told.Code);
+        InvalidRequestException error = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
+        Assert.Equal(ErrorCodes.HistoryChanged, error.Code);
     }
 
     [Fact]

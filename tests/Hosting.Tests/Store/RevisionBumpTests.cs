@@ -60,14 +60,14 @@ public sealed class RevisionBumpTests
     {
         using MemoryStream backup = await BackupAsync();
         await using var cluster = new EngineCluster(3);
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        cluster.Loggers.OnLine = line => _ = line.Contains("different cluster history", StringComparison.Ordinal) && told.TrySetResult();
+        var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.Loggers.OnLine = line => _ = line.Contains("different cluster history", StringComparison.Ordinal) && reported.TrySetResult();
         await RestoreAsync(backup, cluster, 1, Bump);
         await RestoreAsync(backup, cluster, 2, Bump);
         long other = await RestoreAsync(backup, cluster, 3, Bump - 1);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(node => cluster.StartNodeAsync(node)));
 
-        await told.Task.WaitAsync(EngineCluster.WaitLimit);
+        await reported.Task.WaitAsync(EngineCluster.WaitLimit);
         EngineStatus rejected = await cluster.Engines[2]!.GetStatusAsync();
         Assert.Equal((other, null), (rejected.LastIndex, rejected.LeaderId));
     }

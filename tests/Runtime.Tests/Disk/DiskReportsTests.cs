@@ -13,7 +13,7 @@ public sealed class DiskReportsTests : IDisposable
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     private readonly ScriptedLog _log = new();
-    private readonly List<string> _told = [];
+    private readonly List<string> _reported = [];
 
     [Fact]
     public void A_write_is_reported_with_its_sync_and_free_space_is_reported_only_when_it_changes()
@@ -25,7 +25,7 @@ public sealed class DiskReportsTests : IDisposable
         script.Meanwhile.Enqueue(() => worker.Submit(new PersistBatch { Ticket = 2 }));
         script.Meanwhile.Enqueue(() => worker.Stop(committed: 9));
         worker.Run();
-        Assert.Equal([$"room {1L << 40}", "synced", "durable 1", "synced", "durable 2"], _told);
+        Assert.Equal([$"room {1L << 40}", "synced", "durable 1", "synced", "durable 2"], _reported);
         Assert.Equal(["write 1", "sync", "write 2", "sync", "write 0", "stop"], _log.Calls);
         Assert.Equal((2L, 9L), (worker.Syncs, _log.Committed));
     }
@@ -54,12 +54,12 @@ public sealed class DiskReportsTests : IDisposable
         worker.Run();
         Assert.InRange(Assert.Single(script.Waits), Minute * (expected - 5), Minute * expected);
         Assert.Equal((1, 0L), (buffered, worker.Syncs));
-        Assert.Equal(["durable 1"], _told.Where(told => told != "scrubbed"));
+        Assert.Equal(["durable 1"], _reported.Where(reported => reported != "scrubbed"));
     }
 
     public void Dispose() => _log.Dispose();
 
     private DiskWorker<ScriptedThreads> Create(LogWorkOptions options) => new(
-        _log, options, "disk under test", ticket => _told.Add($"durable {ticket}"), isFull => _told.Add($"full {isFull}"), error => _told.Add($"{error}"),
-        _ => _told.Add("synced"), _ => _told.Add("scrubbed"), free => _told.Add($"room {free}"));
+        _log, options, "disk under test", ticket => _reported.Add($"durable {ticket}"), isFull => _reported.Add($"full {isFull}"), error => _reported.Add($"{error}"),
+        _ => _reported.Add("synced"), _ => _reported.Add("scrubbed"), free => _reported.Add($"room {free}"));
 }

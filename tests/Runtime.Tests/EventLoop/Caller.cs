@@ -10,7 +10,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 /// <summary>Receives every kind of response, and records it.</summary>
 internal sealed class Caller : ICommandReceiver, IOperationReceiver, IReadReceiver, IFlushable
 {
-    public ConcurrentQueue<string> Heard { get; } = new();
+    public ConcurrentQueue<string> Received { get; } = new();
 
     public ulong Token { get; set; }
 
@@ -19,13 +19,13 @@ internal sealed class Caller : ICommandReceiver, IOperationReceiver, IReadReceiv
 
     public void OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
-        Heard.Enqueue($"command {id} {status}");
+        Received.Enqueue($"command {id} {status}");
         Flusher?.FlushAfterPass(this);
     }
 
-    public void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply) => Heard.Enqueue($"operation {outcome}");
+    public void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply) => Received.Enqueue($"operation {outcome}");
 
-    public void OnReadResult(ReadStatus status) => Heard.Enqueue($"read {status}");
+    public void OnReadResult(ReadStatus status) => Received.Enqueue($"read {status}");
 
-    public void Flush() => Heard.Enqueue("flush");
+    public void Flush() => Received.Enqueue("flush");
 }

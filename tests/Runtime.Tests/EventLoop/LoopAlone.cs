@@ -24,7 +24,7 @@ namespace DEngine.Runtime.Tests.EventLoop;
 internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 {
     private readonly MonotonicClock _clock = new();
-    private long _syncsTold;
+    private long _syncsReported;
 
     public LoopAlone(ILogStorage log, NodeLoopOptions? options = null, bool isStarted = true)
     {
@@ -40,7 +40,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
         var snapshots = new SnapshotFiles(new SimulatedDisk());
         snapshots.Open();
         var start = new NodeStart(id, new Membership(id), new NodeOptions { Raft = raft }, default, new RaftLog(), Store);
-        var ports = new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue, _ => Interlocked.Increment(ref _syncsTold), Scrubbed.Enqueue);
+        var ports = new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue, _ => Interlocked.Increment(ref _syncsReported), Scrubbed.Enqueue);
         Loop = new NodeLoop(start, ports, options ?? new NodeLoopOptions(), seed: 1);
         if (isStarted) Loop.Start();
     }
@@ -55,7 +55,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public ConcurrentQueue<ScrubStep> Scrubbed { get; } = new();
 
-    public long SyncsTold => Volatile.Read(ref _syncsTold);
+    public long SyncsReported => Volatile.Read(ref _syncsReported);
 
     public Task<OperationOutcome> PutAsync(string key, string value) => PutAsync(key, value, new OperationWaiter());
 

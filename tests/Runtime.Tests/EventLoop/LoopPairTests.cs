@@ -34,10 +34,10 @@ public sealed class LoopPairTests
         second.Loop.Start();
 
         await Waiting.UntilAsync(async () => await first.PutAsync().WaitAsync(TestWait.Long) == OperationOutcome.Applied);
-        await TestWait.UntilAsync(() => second.Store.View().Count == 1 && first.Told.Any(told => told.History.IsFormed));
+        await TestWait.UntilAsync(() => second.Store.View().Count == 1 && first.Reported.Any(reported => reported.History.IsFormed));
         await first.Loop.StopAsync();
-        DirectoryStamp[] told = [.. first.Told];
-        Assert.DoesNotContain(told.Zip(told.Skip(1)), pair => pair.First == pair.Second);
+        DirectoryStamp[] reported = [.. first.Reported];
+        Assert.DoesNotContain(reported.Zip(reported.Skip(1)), pair => pair.First == pair.Second);
     }
 
     private sealed class End : IAsyncDisposable, INodeNetwork, INodeObserver
@@ -64,7 +64,7 @@ public sealed class LoopPairTests
             _stamp = new DirectoryStamp(new NodeIdentity(id), new Incarnation(1, id), default);
             var members = new Membership([new Member(new NodeId(1), MembershipRole.Voter), new Member(new NodeId(2), MembershipRole.Voter)], isInitial: true);
             var start = new NodeStart(_id, members, new NodeOptions { Raft = raft }, default, new RaftLog(), Store, Directory: _stamp);
-            Loop = new NodeLoop(start, new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue, OnDirectory: Told.Enqueue), new(), seed: id);
+            Loop = new NodeLoop(start, new NodeLoopPorts(this, log, snapshots, this, _clock, Fatal.Enqueue, OnDirectory: Reported.Enqueue), new(), seed: id);
         }
 
         public NodeLoop Loop { get; }
@@ -75,7 +75,7 @@ public sealed class LoopPairTests
 
         public ConcurrentQueue<Exception> Fatal { get; } = NodeWatch.FatalErrors();
 
-        public ConcurrentQueue<DirectoryStamp> Told { get; } = new();
+        public ConcurrentQueue<DirectoryStamp> Reported { get; } = new();
 
         public Task<OperationOutcome> PutAsync()
         {

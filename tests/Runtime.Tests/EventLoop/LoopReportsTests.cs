@@ -38,7 +38,7 @@ public sealed class LoopReportsTests
         Assert.True(rejected > 0);
         Assert.Equal((3L, DirectoryStanding.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
         Assert.True(alone.Loop.DiskSyncs > 0);
-        await TestWait.UntilAsync(() => alone.SyncsTold == alone.Loop.DiskSyncs);
+        await TestWait.UntilAsync(() => alone.SyncsReported == alone.Loop.DiskSyncs);
     }
 
     [Fact]
@@ -98,10 +98,10 @@ public sealed class LoopReportsTests
         await alone.Loop.CallAsync((node, _) => node.IsStorageFull = true);
         var caller = new Caller { Flusher = alone.Loop };
         Assert.Equal(PostResult.Accepted, alone.Loop.TrySubmitCommand(caller, 5, EntryKind.Command, new byte[1]));
-        await TestWait.UntilAsync(() => caller.Heard.Contains("flush"));
+        await TestWait.UntilAsync(() => caller.Received.Contains("flush"));
         await alone.ReadAsync(ReadConsistency.Linearizable);
         await alone.Loop.StopAsync();
-        Assert.Equal(["command 5", "flush"], caller.Heard.Select(heard => string.Join(' ', heard.Split(' ').Take(2))));
+        Assert.Equal(["command 5", "flush"], caller.Received.Select(received => string.Join(' ', received.Split(' ').Take(2))));
     }
 
     /// <summary>The first three requests arrive in the pass that fails, and the others while it is running.</summary>
@@ -128,7 +128,7 @@ public sealed class LoopReportsTests
         await alone.Loop.StopAsync().WaitAsync(TestWait.Long);
 
         IEnumerable<string> responses = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
-        Assert.Equal([.. responses, .. Enumerable.Repeat("flush", 4)], caller.Heard);
+        Assert.Equal([.. responses, .. Enumerable.Repeat("flush", 4)], caller.Received);
         Assert.Contains("for the test (n1, ", (await NodeWatch.TakeAsync(alone.Fatal)).Message, StringComparison.Ordinal);
     }
 

@@ -23,8 +23,8 @@ public sealed class ReplyTableTests
         Assert.Equal([2UL, 0UL, 3UL], Enumerable.Range(8, 3).Select(id => _table.Add(InboxKind.Command, other, (ulong)id)).ToArray());
         _table.OnOperationResult(tokens[1], OperationOutcome.Applied, default);
         _table.OnCommandResult(0, CommandStatus.Unknown, NodeId.None, default);
-        Assert.Equal(["command 7 Overloaded", "read Ready", "operation Applied"], _caller.Heard);
-        Assert.Equal(["command 9 Unknown"], other.Heard);
+        Assert.Equal(["command 7 Overloaded", "read Ready", "operation Applied"], _caller.Received);
+        Assert.Equal(["command 9 Unknown"], other.Received);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class ReplyTableTests
         _table.OnReadResult(_table.Add(InboxKind.Read, new Caller(), 0), ReadStatus.Ready, 1);
         _table.FailAll();
         _table.FailAll();
-        Assert.Equal(["command 7 Unknown", "operation Unknown", "read Stopping"], _caller.Heard);
+        Assert.Equal(["command 7 Unknown", "operation Unknown", "read Stopping"], _caller.Received);
         Assert.Equal(0, _table.Count);
     }
 

@@ -67,7 +67,7 @@ public sealed class NotReadyInsteadOfDeniedTests : IDisposable
         {
             Directory.Delete(cluster.DataOf(node), recursive: true);
             cluster.Start(node);
-            await cluster[node].UntilSaidAsync("listens on");
+            await cluster[node].UntilOutputContainsAsync("listens on");
             await RealCluster.UntilAsync(
                 async () => await SendAsync($"http://{cluster.Addresses[node - 1]}/cluster", null, null) == HttpStatusCode.Unauthorized);
         }

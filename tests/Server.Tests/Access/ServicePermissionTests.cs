@@ -91,7 +91,7 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
         await Auth.GrantServicePermissionAsync(name, "seats", ServiceAccess.All);
         using RealNode released = RealNode.Run(
             ReleasedTheoryAttribute.ProgramOf(release), "user", "get", name, "--detail", "--user", $"{name}:{SecuredNode.PasswordOf(name)}", "-e", node.Address, "--timeout", "60");
-        await released.UntilSaidAsync("read key old-key");
+        await released.UntilOutputContainsAsync("read key old-key");
         Assert.Equal(0, await released.WaitForExitAsync());
     }
 

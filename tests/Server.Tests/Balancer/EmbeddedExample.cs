@@ -53,7 +53,7 @@ internal sealed partial class EmbeddedExample : IDisposable
         ReadAsync(_http.PostAsJsonAsync(UriOf(port, "/kv"), new { key, value }));
 
     public Task UntilAsync(string what, Func<Task<bool>> holds) =>
-        Waiting.UntilAsync(holds, () => $"{_balancer?.Said}{string.Concat(_instances.Values.Select(n => n.Said))}", text: what);
+        Waiting.UntilAsync(holds, () => $"{_balancer?.Output}{string.Concat(_instances.Values.Select(n => n.Output))}", text: what);
 
     public void Dispose()
     {

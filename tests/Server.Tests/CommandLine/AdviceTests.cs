@@ -50,7 +50,7 @@ public sealed class AdviceTests
         await WipeAsync(cluster, 2);
         await WipeAsync(cluster, 3);
         Assert.Contains("dengine recover", await ReadinessAsync(cluster, 3), StringComparison.Ordinal);
-        await UntilSaysAsync(cluster, 1, "No leader is known", "does not recognize the data directories of nodes 2 and 3");
+        await UntilPrintsAsync(cluster, 1, "No leader is known", "does not recognize the data directories of nodes 2 and 3");
         foreach (string endpoints in (string[])[cluster.Endpoints, cluster.Addresses[0]])
         {
             Session put = await Session.Run("put", "a", "1", "--endpoints", endpoints, "--timeout", "60");
@@ -66,7 +66,7 @@ public sealed class AdviceTests
         using RealCluster cluster = await StartAsync();
         await cluster[2].SignalAsync("STOP");
         await cluster[3].SignalAsync("STOP");
-        await UntilSaysAsync(cluster, 1, "No leader is known", "no response from nodes 2 and 3");
+        await UntilPrintsAsync(cluster, 1, "No leader is known", "no response from nodes 2 and 3");
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class AdviceTests
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 2);
         Assert.Equal("failed", CodeOf(await cluster.Run("put", "a", "--file", cluster.DataOf(9), "--json")));
         await cluster[2].KillAsync();
-        await UntilSaysAsync(cluster, 1, "no connection");
+        await UntilPrintsAsync(cluster, 1, "no connection");
         Assert.Equal("no_leader", CodeOf(await Session.Run("put", "a", "1", "--endpoints", cluster.Endpoints, "--json", "--timeout", "60")));
         Assert.Equal("unreachable", CodeOf(await Session.Run("put", "a", "1", "--endpoints", cluster.Addresses[1], "--json")));
     }
@@ -107,11 +107,11 @@ public sealed class AdviceTests
         Directory.Delete(cluster.DataOf(node), recursive: true);
         cluster.Start(node);
         await cluster.UntilLoggedAsync(node, $"dengine replace {node}");
-        await UntilSaysAsync(cluster, node, "is not the one that the cluster knows");
+        await UntilPrintsAsync(cluster, node, "is not the one that the cluster knows");
     }
 
-    private static Task UntilSaysAsync(RealCluster cluster, int node, params string[] texts) => RealCluster.UntilAsync(async () =>
-        await ReadinessAsync(cluster, node) is var said && texts.All(text => said.Contains(text, StringComparison.Ordinal)));
+    private static Task UntilPrintsAsync(RealCluster cluster, int node, params string[] texts) => RealCluster.UntilAsync(async () =>
+        await ReadinessAsync(cluster, node) is var reported && texts.All(text => reported.Contains(text, StringComparison.Ordinal)));
 
     private static async Task<string> ReadinessAsync(RealCluster cluster, int node)
     {

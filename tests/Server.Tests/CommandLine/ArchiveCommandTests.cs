@@ -170,7 +170,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         async Task<RealNode> StartAsync(string[] command)
         {
             var program = RealNode.Run([RealNode.Executable, .. command, "--from", hanging]);
-            await Waiting.UntilAsync(() => Directory.GetDirectories(place, "dengine-replay-*", SearchOption.AllDirectories).Length > 0, () => program.Said);
+            await Waiting.UntilAsync(() => Directory.GetDirectories(place, "dengine-replay-*", SearchOption.AllDirectories).Length > 0, () => program.Output);
             return program;
         }
     }

@@ -12,7 +12,7 @@ namespace DEngine.Server.Tests.CommandLine;
 public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNode>, IDisposable
 {
     /// <summary>A script that runs until the test lets it end or finishes, and handles its traps immediately.</summary>
-    private const string UntilTold = "echo began; while [ ! -e end ] && [ -e $PWD ]; do sleep 0.05 & wait $!; done";
+    private const string RunUntilSignaled = "echo began; while [ ! -e end ] && [ -e $PWD ]; do sleep 0.05 & wait $!; done";
 
     /// <summary>A shell whose work is in a second process.</summary>
     private const string TwoProcesses = "sh -c 'echo $$ >worker; echo began; exec sleep 600'; echo too late";
@@ -23,13 +23,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     private readonly string _name = $"own/{Guid.NewGuid():N}";
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-lock-");
     private readonly Dictionary<Process, Task> _started = [];
-    private readonly StringBuilder _said = new();
+    private readonly StringBuilder _output = new();
 
-    private string Said
+    private string Output
     {
         get
         {
-            lock (_said) return _said.ToString();
+            lock (_output) return _output.ToString();
         }
     }
 
@@ -39,19 +39,19 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task A_command_waits_for_the_lock_and_is_killed_with_all_its_processes_when_the_lock_is_lost()
     {
         Process holder = Shell($"(sleep 600 & echo $! >detached); echo \"holds $DENGINE_LOCK_KEY at $DENGINE_LOCK_FENCING_NUMBER.\"; {TwoProcesses}");
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
         KeyValueEntry first = (await Store.GetElectionLeaderAsync(_name))!.Value;
-        Assert.Contains($"holds {first.KeyText} at {first.CreateRevision}.", Said, StringComparison.Ordinal);
+        Assert.Contains($"holds {first.KeyText} at {first.CreateRevision}.", Output, StringComparison.Ordinal);
         Process waiter = Shell("echo second; exit 7");
         await RealCluster.UntilAsync(async () => await QueuedAsync() == 2);
-        Assert.DoesNotContain("second", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("second", Output, StringComparison.Ordinal);
 
         await Store.DeleteAsync(first.Key);
 
         Assert.Equal((3, 7), (await ExitCodeAsync(holder), await ExitCodeAsync(waiter)));
         Assert.Equal((null, null, 0), (StateOf("worker"), StateOf("detached"), await QueuedAsync()));
-        Assert.Contains("was lost", Said, StringComparison.Ordinal);
-        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+        Assert.Contains("was lost", Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Process holder = Start(["sh", "-c", @"TOWN=$(printf 'M\374n') exec ""$@""", "sh", .. Lock(), "sh", "-c", "printenv TOWN | od -An -tx1"]);
 
         Assert.Equal(0, await ExitCodeAsync(holder));
-        Assert.Contains("4d fc 6e 0a", Said, StringComparison.Ordinal);
+        Assert.Contains("4d fc 6e 0a", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,21 +77,21 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
         // On a busy machine the timeout may expire before authentication, which gives another exit code.
         await RealCluster.UntilAsync(async () => await ExitCodeAsync(Start([RealNode.Executable, "lock", _name, "--timeout", "2", "echo", "too early"])) == 1);
-        Assert.Contains("was not acquired within --timeout. The command was not run", Said, StringComparison.Ordinal);
-        Assert.DoesNotContain("too early", Said, StringComparison.Ordinal);
+        Assert.Contains("was not acquired within --timeout. The command was not run", Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("too early", Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Each_signal_reaches_the_command_and_the_lock_is_held_until_the_command_ends()
     {
         string[] signals = ["QUIT", "USR1", "USR2", "ALRM", "VTALRM", "XCPU", "PWR", "40", "HUP", "INT", "TERM"];
-        Process holder = Shell($"for s in {string.Join(' ', signals)}; do trap \"echo got $s.\" $s; done; {UntilTold}; exit 7");
-        await UntilSaidAsync("began");
+        Process holder = Shell($"for s in {string.Join(' ', signals)}; do trap \"echo got $s.\" $s; done; {RunUntilSignaled}; exit 7");
+        await UntilOutputContainsAsync("began");
 
         foreach (string signal in signals)
         {
             await SignalAsync(signal, holder.Id);
-            await UntilSaidAsync($"got {signal}.");
+            await UntilOutputContainsAsync($"got {signal}.");
             Assert.Equal(1, await QueuedAsync());
         }
 
@@ -104,13 +104,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData("USR1", 138)]
     public async Task Processes_that_a_signalled_shell_leaves_running_end_while_the_lock_is_held(string signal, int exitCode)
     {
-        Write("worker.sh", $"trap 'echo cleans up' TERM; echo $$ >worker; {UntilTold}");
+        Write("worker.sh", $"trap 'echo cleans up' TERM; echo $$ >worker; {RunUntilSignaled}");
         Process holder = Shell("echo $$ >shell; sh worker.sh; echo too late");
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await SignalAsync(signal, holder.Id);
 
-        await UntilSaidAsync("cleans up");
+        await UntilOutputContainsAsync("cleans up");
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("shell") is null));
         Assert.True(await QueuedAsync() == 1 || StateOf("worker") is null);
         Write("end", "");
@@ -137,13 +137,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         string[] program = runsByDotnet ? ["dotnet", Path.Combine(AppContext.BaseDirectory, "dengine.dll")] : [RealNode.Executable];
         Process holder = Start([.. program, .. Lock()[1..], "sh", "-c", $"trap '' TERM HUP; {TwoProcesses}"]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         holder.Kill();
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
         await ExitCodeAsync(holder);
-        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -152,7 +152,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task A_worker_that_was_detached_just_before_a_kill_of_dengine_is_killed_too(string kill)
     {
         Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"echo began; read -r holder; setsid sh -c 'sleep 600 & echo $! >worker'; {kill}; sleep 600"]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await holder.StandardInput.WriteLineAsync($"{holder.Id}");
 
@@ -178,27 +178,27 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         string script = $"echo $PPID >supervisor; (sleep 600 & echo $! >detached); {TwoProcesses}";
         const string Caller = "while [ -e $PWD ]; do sleep 0.1; done >&- 2>&- & echo $! >other; exec \"$@\"";
         Process holder = Start(["sh", "-c", Caller, "sh", .. Lock(), "sh", "-c", script]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await SignalAsync("KILL", IdOf("supervisor"));
 
         Assert.Equal((3, null, null, 0), (await ExitCodeAsync(holder), StateOf("worker"), StateOf("detached"), await QueuedAsync()));
         Assert.NotNull(StateOf("other"));
-        Assert.Contains("its supervisor process died", Said, StringComparison.Ordinal);
+        Assert.Contains("its supervisor process died", Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_command_runs_for_as_long_as_its_lease_is_renewed_and_is_killed_when_dengine_is_suspended()
     {
         Process holder = Start([RealNode.Executable, "lock", _name, "--ttl", "5", "--", "sh", "-c", $"sleep 5; {TwoProcesses}"]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await SignalAsync("STOP", holder.Id);
 
         await using (await Store.LockAsync(_name).AsTask().WaitAsync(RealCluster.WaitLimit)) Assert.Null(StateOf("worker"));
         await SignalAsync("CONT", holder.Id);
         Assert.Equal(3, await ExitCodeAsync(holder));
-        Assert.Contains("was lost", Said, StringComparison.Ordinal);
+        Assert.Contains("was lost", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -221,17 +221,17 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Fact]
     public async Task A_signal_to_the_process_group_reaches_the_command_once()
     {
-        Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"for s in USR1 USR2 ALRM; do trap \"echo got $s\" $s; done; {UntilTold}"]);
-        await UntilSaidAsync("began");
+        Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"for s in USR1 USR2 ALRM; do trap \"echo got $s\" $s; done; {RunUntilSignaled}"]);
+        await UntilOutputContainsAsync("began");
         await SignalAsync("USR2", holder.Id);
-        await UntilSaidAsync("got USR2");
+        await UntilOutputContainsAsync("got USR2");
 
         using (Process kill = Process.Start("sh", ["-c", $"kill -s USR1 -- -{holder.Id}"])) await kill.WaitForExitAsync();
 
-        await UntilSaidAsync("got USR1");
+        await UntilOutputContainsAsync("got USR1");
         await SignalAsync("ALRM", holder.Id);
-        await UntilSaidAsync("got ALRM");
-        Assert.Single(Said.Split('\n'), "got USR1");
+        await UntilOutputContainsAsync("got ALRM");
+        Assert.Single(Output.Split('\n'), "got USR1");
     }
 
     [Fact]
@@ -241,8 +241,8 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Write("list.sh", "ls /proc/$$/fd; true");
         Process caller = Start(["sh", "-c", "exec 7</dev/null; sh list.sh; echo locked; \"$@\" sh list.sh", "sh", .. Lock()]);
 
-        Assert.True(await ExitCodeAsync(caller) == 0, Said);
-        string[] lists = Said.Split("locked\n");
+        Assert.True(await ExitCodeAsync(caller) == 0, Output);
+        string[] lists = Output.Split("locked\n");
         Assert.Contains("7", lists[0].Split('\n'));
         Assert.Equal(lists[0], lists[1]);
     }
@@ -251,12 +251,12 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task A_command_with_a_process_group_of_its_own_ends_when_the_callers_group_is_killed()
     {
         Process holder = Start(["setsid", .. Lock(), "timeout", "600", "sh", "-c", TwoProcesses]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         using (Process kill = Process.Start("sh", ["-c", $"kill -s KILL -- -{holder.Id}"])) await kill.WaitForExitAsync();
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
-        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -293,7 +293,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.Equal(0, await ExitCodeAsync(holder));
 
         // The C library has two signals of its own, 32 and 33.
-        Assert.Matches("^typed\nSigBlk:\t0+\nSigIgn:\t0000000[01][08]0000001\n$", Said);
+        Assert.Matches("^typed\nSigBlk:\t0+\nSigIgn:\t0000000[01][08]0000001\n$", Output);
     }
 
     [Theory]
@@ -304,8 +304,8 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         string[] script = ["sh", "-c", "env | grep -c secret:; \"$0\" put own/inner v --timeout 60", RealNode.Executable];
 
         Assert.Equal(2, await ExitCodeAsync(Start([user, .. Lock(), .. script])));
-        Assert.Matches("(?m)^0$", Said);
-        Assert.Contains("--keep-password", Said, StringComparison.Ordinal);
+        Assert.Matches("(?m)^0$", Output);
+        Assert.Contains("--keep-password", Output, StringComparison.Ordinal);
         Assert.Equal(0, await ExitCodeAsync(Start([user, .. Lock("--keep-password"), .. script])));
     }
 
@@ -313,21 +313,21 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task At_a_terminal_the_command_reads_the_keyboard_and_gets_Ctrl_C_once()
     {
         Write("job.sh", "echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; "
-            + $"trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; {FindHolder}; echo $holder >holder; {UntilTold}; exit 0");
+            + $"trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; {FindHolder}; echo $holder >holder; {RunUntilSignaled}; exit 0");
         Process terminal = await TypeAtTerminalAsync($"DENGINE_PASSWORD= {string.Join(' ', Lock())} sh job.sh");
-        await UntilSaidAsync("Password for");
+        await UntilOutputContainsAsync("Password for");
         await TypeAsync(terminal, "secret:app\n", until: "asks");
 
         // The prompt has turned the echo off.
         await TypeAsync(terminal, "echoed\n", until: "began");
-        Assert.Matches("echoed\r?\nread echoed.", Said);
+        Assert.Matches("echoed\r?\nread echoed.", Output);
 
         // A Ctrl+C just as the command starts may arrive twice. That window is over once the holder has forwarded a signal.
         await SignalAsync("USR2", IdOf("holder"));
-        await UntilSaidAsync("got USR2");
+        await UntilOutputContainsAsync("got USR2");
         await TypeAsync(terminal, "\u0003", until: "^C");
         await SignalAsync("USR1", IdOf("holder"));
-        await UntilSaidAsync("got USR1");
+        await UntilOutputContainsAsync("got USR1");
         Assert.Single(File.ReadAllLines(PathOf("interrupts")));
 
         // This SIGINT does not come from the keyboard, so the holder must forward it.
@@ -342,28 +342,28 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         Write("loop.sh", $"{string.Join(' ', Lock())} sh -c 'echo began; exec sleep 600'; echo too late");
         Process terminal = await TypeAtTerminalAsync("bash loop.sh");
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await TypeAsync(terminal, "\u0003", until: "^C");
 
         await TypeAsync(terminal, "echo code $?.\n", until: "code 130.");
         Assert.Equal(0, await QueuedAsync());
-        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Ctrl_Z_suspends_even_a_command_that_ignores_it_and_fg_continues_it()
     {
-        Write("job.sh", $"trap '' TSTP; echo $$ >worker; {UntilTold}; echo done.");
+        Write("job.sh", $"trap '' TSTP; echo $$ >worker; {RunUntilSignaled}; echo done.");
         Process terminal = await TypeAtTerminalAsync($"{string.Join(' ', Lock())} sh job.sh");
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await TypeAsync(terminal, "\u001a", until: "Stopped");
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is 'T' or 'D'));
         Write("end", "");
         await TypeAsync(terminal, "fg; echo code $?.\n", until: "code 0.");
-        Assert.Contains("done.", Said, StringComparison.Ordinal);
+        Assert.Contains("done.", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -371,7 +371,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         Write("job.sh", "trap 'echo continued; exit 7' CONT; echo began; while [ -e $PWD ]; do sleep 0.05 & wait $!; done");
         Process terminal = Start(["TERM=dumb", "SHELL=/bin/sh", "script", "-qec", $"exec {string.Join(' ', Lock())} sh job.sh", "/dev/null"]);
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await TypeAsync(terminal, "\u001a", until: "continued");
 
@@ -383,13 +383,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         Write("job.sh", $"trap '' TSTP; {TwoProcesses}");
         Process terminal = await TypeAtTerminalAsync($"{RealNode.Executable} lock {_name} --ttl 5 -- sh job.sh");
-        await UntilSaidAsync("began");
+        await UntilOutputContainsAsync("began");
 
         await TypeAsync(terminal, "\u001a", until: "Stopped");
 
         await RealCluster.UntilAsync(async () => StateOf("worker") is null && await QueuedAsync() == 0);
         await TypeAsync(terminal, "fg; echo code $?.\n", until: "code 3.");
-        Assert.DoesNotContain("too late", Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("too late", Output, StringComparison.Ordinal);
     }
 
     public void Dispose()
@@ -432,16 +432,16 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
             RedirectStandardError = true,
             Environment = { ["DENGINE_ENDPOINTS"] = node.Address, ["DENGINE_USER"] = "app", ["DENGINE_PASSWORD"] = SecuredNode.PasswordOf("app"), ["LC_ALL"] = "C" },
         })!;
-        _started[process] = Task.WhenAll(HearAsync(process.StandardOutput), HearAsync(process.StandardError));
+        _started[process] = Task.WhenAll(ReadOutputAsync(process.StandardOutput), ReadOutputAsync(process.StandardError));
         return process;
     }
 
-    private async Task HearAsync(StreamReader output)
+    private async Task ReadOutputAsync(StreamReader output)
     {
         char[] piece = new char[4096];
         while (await output.ReadAsync(piece) is > 0 and int length)
         {
-            lock (_said) _said.Append(piece, 0, length);
+            lock (_output) _output.Append(piece, 0, length);
         }
     }
 
@@ -456,10 +456,10 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     private async Task TypeAsync(Process terminal, string keys, string until)
     {
         await terminal.StandardInput.WriteAsync(keys);
-        await UntilSaidAsync(until);
+        await UntilOutputContainsAsync(until);
     }
 
-    private Task UntilSaidAsync(string text) => Waiting.UntilAsync(() => Said.Contains(text, StringComparison.Ordinal), () => $"no process says \"{text}\": {Said}");
+    private Task UntilOutputContainsAsync(string text) => Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"no process says \"{text}\": {Output}");
 
     private async Task<int> QueuedAsync() => (await Store.ScanAsync($"{_name}/")).Entries.Count;
 

@@ -14,7 +14,7 @@ public sealed class MachineCommandTests
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, Release(1));
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
-        await SayAsync("a");
+        await ProposeAsync("a");
         Assert.Contains("notes: version 1", await RunAsync(0, "list"), StringComparison.Ordinal);
 
         await cluster.StartNodeAsync(2, Release(2));
@@ -33,22 +33,22 @@ public sealed class MachineCommandTests
         Assert.NotEqual(0, misspelt.ExitCode);
         Assert.Contains("no state machine", misspelt.Error, StringComparison.Ordinal);
 
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => SayAsync("poison"));
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => ProposeAsync("poison"));
         foreach (int node in new[] { 1, 2, 3 }) await UntilListedAsync($"node {node} has version 2, halted");
         using JsonDocument listed = JsonDocument.Parse(await http.GetStringAsync(new Uri("/machines", UriKind.Relative)));
         long entry = listed.RootElement.GetProperty("machines")[0].GetProperty("members")[0].GetProperty("halted_at").GetInt64();
         Assert.Contains($"dengine machine skip notes {entry}", await RunAsync(1, "list"), StringComparison.Ordinal);
         Assert.Equal($"notes continues without entry {entry}", await RunAsync(0, "skip", "notes", $"{entry}"));
         await UntilWellAsync();
-        Assert.Equal("ab", await SayAsync("b"));
+        Assert.Equal("ab", await ProposeAsync("b"));
 
-        await SayAsync("random");
+        await ProposeAsync("random");
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1)));
         Assert.Contains("replicas differ", await RunAsync(1, "list"), StringComparison.Ordinal);
         string chosen = cluster[2].StateMachine<Notes>().Local.State;
         Assert.Equal("notes continues with the state of node 2", await RunAsync(0, "adopt", "notes", "2"));
         await UntilWellAsync();
-        await SayAsync("c");
+        await ProposeAsync("c");
         foreach (EmbeddedEngine engine in cluster.Running)
             Assert.Equal($"{chosen}c", await engine.StateMachine<Notes>().ReadAsync(ReadConsistency.Linearizable, notes => notes.State));
 
@@ -66,7 +66,7 @@ public sealed class MachineCommandTests
         Task UntilWellAsync() => RealCluster.UntilAsync(async () =>
             cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0) && (await MachineAsync("list")).ExitCode == 0);
 
-        async Task<string> SayAsync(string text) => await cluster[1].StateMachine<Notes>().ProposeAsync(text);
+        async Task<string> ProposeAsync(string text) => await cluster[1].StateMachine<Notes>().ProposeAsync(text);
     }
 
     [Theory]

@@ -93,7 +93,7 @@ public sealed class ReachTests
         // Reserved for documentation, so no machine has it. It is only bound: nothing is sent there.
         using RealNode node = RealNode.Override(cluster.Configure(1), ["cluster.listen_address=192.0.2.1:9081"]);
         Assert.Equal(ExitCode.Fatal, await node.WaitForExitAsync());
-        await node.UntilSaidAsync("an address that does not belong to this machine");
+        await node.UntilOutputContainsAsync("an address that does not belong to this machine");
     }
 
     private static RealNode StartWithWildcardMembers(string config)

@@ -13,7 +13,7 @@ public sealed class ReadyCommandTests
 
         await cluster[2].KillAsync();
 
-        await RealCluster.UntilAsync(async () => await Session.Run("ready", first) is { ExitCode: 1 } said && said.Error.Contains("is not ready: ", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(async () => await Session.Run("ready", first) is { ExitCode: 1 } reported && reported.Error.Contains("is not ready: ", StringComparison.Ordinal));
         Assert.Equal(3, (await Session.Run("ready", cluster.Addresses[1])).ExitCode);
     }
 

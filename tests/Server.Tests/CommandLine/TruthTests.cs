@@ -29,8 +29,8 @@ public sealed class TruthTests
         await Task.WhenAll(verbs.Select(async verb =>
         {
             Session run = await Session.Run([.. verb.Split(' '), "--endpoints", cluster.Endpoints, "--timeout", "3600"]);
-            string[] said = ["the cluster has no quorum: 2 of 3", $"{cluster.Addresses[0]} {sign}", $"{cluster.Addresses[1]} {sign}", "(node 3) responded"];
-            Assert.All(said, text => Assert.Contains(text, run.Out + run.Error, StringComparison.Ordinal));
+            string[] output = ["the cluster has no quorum: 2 of 3", $"{cluster.Addresses[0]} {sign}", $"{cluster.Addresses[1]} {sign}", "(node 3) responded"];
+            Assert.All(output, text => Assert.Contains(text, run.Out + run.Error, StringComparison.Ordinal));
             Assert.Equal(verb == "cluster" ? (0, false) : (3, true), (run.ExitCode, run.Error.Contains("Nothing was changed", StringComparison.Ordinal)));
         }));
         Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "eventual", "--endpoints", cluster.Endpoints)).Out);
@@ -70,7 +70,7 @@ public sealed class TruthTests
         cluster.Start(3);
         await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "replaced" && third.GetProperty("digest").GetString() is null);
         await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains("dengine replace 3", StringComparison.Ordinal));
-        await cluster[3].UntilSaidAsync("dengine replace 3");
+        await cluster[3].UntilOutputContainsAsync("dengine replace 3");
         foreach (string path in (string[])["readyz", "replica"]) Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
         await UntilMetricAsync(3, "dengine_is_ready{node_id=\"3\"} 0");
         await cluster.UntilLoggedAsync(1, "Granted node 2 a vote");

@@ -11,18 +11,18 @@ public sealed class UpgradeCommandTests
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, updated with { KnownLevel = FeatureLevel.Fourth });
         await cluster.StartNodeAsync(1, updated);
 
-        Session held = await UntilUpgradeSaysAsync(cluster, "feature level 0.4");
+        Session held = await UntilUpgradePrintsAsync(cluster, "feature level 0.4");
         Assert.Equal(1, held.ExitCode);
         Assert.Contains("node 2 runs an older version", held.Error, StringComparison.Ordinal);
-        Assert.Equal(1, (await UntilUpgradeSaysAsync(cluster, "\"held_back_by\":[2]", "--json")).ExitCode);
+        Assert.Equal(1, (await UntilUpgradePrintsAsync(cluster, "\"held_back_by\":[2]", "--json")).ExitCode);
 
         await cluster.StartNodeAsync(2, updated);
-        Assert.Equal(0, (await UntilUpgradeSaysAsync(cluster, $"feature level {FeatureLevel.Newest}")).ExitCode);
-        Assert.Equal(0, (await UntilUpgradeSaysAsync(cluster, "\"held_back_by\":[]", "--json")).ExitCode);
+        Assert.Equal(0, (await UntilUpgradePrintsAsync(cluster, $"feature level {FeatureLevel.Newest}")).ExitCode);
+        Assert.Equal(0, (await UntilUpgradePrintsAsync(cluster, "\"held_back_by\":[]", "--json")).ExitCode);
     }
 
     /// <summary>Retries while the leader has not yet heard from a restarted member.</summary>
-    private static async Task<Session> UntilUpgradeSaysAsync(EmbeddedTestCluster cluster, string text, params string[] options)
+    private static async Task<Session> UntilUpgradePrintsAsync(EmbeddedTestCluster cluster, string text, params string[] options)
     {
         Session? last = null;
         await Waiting.UntilAsync(

@@ -83,7 +83,7 @@ public sealed class BackupCheckTests : IDisposable
         await SaveBackupAsync();
         Directory.CreateDirectory(Restored);
         using RealNode holder = RealNode.Run([.. new SmallDisk(Restored, 8).Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
-        await holder.UntilSaidAsync("mounted");
+        await holder.UntilOutputContainsAsync("mounted");
 
         Assert.Contains("Expand the volume", Assert.Single(await RestoreAsync($"/proc/{holder.Id}/root{Restored}")), StringComparison.Ordinal);
     }
@@ -100,8 +100,8 @@ public sealed class BackupCheckTests : IDisposable
         using RealNode recover = RealNode.Run([.. new SmallDisk(cluster.MakeDataOf(1), 12).Around(), "sh", "-c", Script, RealNode.Executable, Backup, cluster.Configure(1)]);
 
         await recover.WaitForExitAsync();
-        Assert.Contains("now contains a new cluster", recover.Said, StringComparison.Ordinal);
-        Assert.Contains("Expand the volume", recover.Said, StringComparison.Ordinal);
+        Assert.Contains("now contains a new cluster", recover.Output, StringComparison.Ordinal);
+        Assert.Contains("Expand the volume", recover.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The first page of a bbolt database, as far as its magic number.</summary>

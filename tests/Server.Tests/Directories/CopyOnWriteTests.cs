@@ -19,7 +19,7 @@ public sealed class CopyOnWriteTests
             """;
         using RealCluster cluster = new(nodes: 1);
         using RealNode node = RealNode.Run("unshare", "--mount", "sh", "-c", Script, RealNode.Executable, cluster.MakeDataOf(1), cluster.Configure(1), cluster.Endpoints);
-        await node.UntilSaidAsync("the volume is full");
+        await node.UntilOutputContainsAsync("the volume is full");
         Assert.Equal("value", (await cluster.Run("get", "key", "--consistency", "eventual")).Out.Trim());
     }
 

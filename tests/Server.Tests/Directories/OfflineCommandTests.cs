@@ -146,7 +146,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             exec "$0" start --config "$2"
             """;
         using RealNode node = RealNode.Run([.. new SmallDisk(Data, 200).Around(), "env", $"DATA={Data}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
-        await node.UntilSaidAsync("listens on");
+        await node.UntilOutputContainsAsync("listens on");
         Assert.Equal("yes", (await _cluster.Run("get", "kept")).Out.Trim());
     }
 
@@ -167,10 +167,10 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             "$0" reset --data-dir 1 --yes
             """;
         string volume = _cluster.MakeDataOf(2);
-        (int exitCode, string said) = await RunAsync([.. new SmallDisk(volume, 4).Around(), "env", $"VOLUME={volume}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
-        Assert.True(exitCode == 0, said);
+        (int exitCode, string output) = await RunAsync([.. new SmallDisk(volume, 4).Around(), "env", $"VOLUME={volume}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
+        Assert.True(exitCode == 0, output);
         foreach (string words in (string[])["recover: 2", "does not have enough space for a copy", "restore: 2", "does not fit", "save: 2"])
-            Assert.Contains(words, said, StringComparison.Ordinal);
+            Assert.Contains(words, output, StringComparison.Ordinal);
     }
 
     [SmallDiskFact]
@@ -179,7 +179,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         using RealNode restore = RealNode.Run([.. new SmallDisk(Data, 8).Around(), RealNode.Executable, "snapshot", "restore", Backup, "--config", Config]);
 
         Assert.Equal(0, await restore.WaitForExitAsync());
-        Assert.Contains("Expand the volume before you start the node", restore.Said, StringComparison.Ordinal);
+        Assert.Contains("Expand the volume before you start the node", restore.Output, StringComparison.Ordinal);
     }
 
     [SmallDiskFact]
@@ -192,8 +192,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         {
             string volume = _cluster.MakeDataOf(2);
             string script = $"head -c {1024 - freeSpace}K /dev/zero >\"$1/filler\"; \"$0\" snapshot save \"$1/backup\" --endpoints $2 2>/dev/null; echo $?; ls \"$1\"";
-            (_, string said) = await RunAsync([.. new SmallDisk(volume, 1).Around(), "sh", "-c", script, RealNode.Executable, volume, _cluster.Endpoints]);
-            Assert.Equal("2\nfiller\n", said);
+            (_, string output) = await RunAsync([.. new SmallDisk(volume, 1).Around(), "sh", "-c", script, RealNode.Executable, volume, _cluster.Endpoints]);
+            Assert.Equal("2\nfiller\n", output);
         }
     }
 
@@ -201,8 +201,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     public async Task A_directory_on_a_read_only_volume_is_saved()
     {
         const string Script = """mount --bind "$1" "$1" && mount -o remount,ro,bind "$1" && "$0" snapshot save "$2" --data-dir "$1" """;
-        (int exitCode, string said) = await RunAsync([.. new SmallDisk(_cluster.MakeDataOf(2), 1).Around(), "sh", "-c", Script, RealNode.Executable, Data, Backup + ".2"]);
-        Assert.True(exitCode == 0, said);
+        (int exitCode, string output) = await RunAsync([.. new SmallDisk(_cluster.MakeDataOf(2), 1).Around(), "sh", "-c", Script, RealNode.Executable, Data, Backup + ".2"]);
+        Assert.True(exitCode == 0, output);
     }
 
     private static string[] NamesIn(string directory) => [.. Directory.GetFileSystemEntries(directory).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
@@ -210,7 +210,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     private static async Task<(int ExitCode, string Said)> RunAsync(params string[] command)
     {
         using RealNode process = RealNode.Run(command);
-        return (await process.WaitForExitAsync(), process.Said);
+        return (await process.WaitForExitAsync(), process.Output);
     }
 
     /// <returns>False if the command ended before it made that many such system calls.</returns>
@@ -221,7 +221,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         _cluster.Start(1);
         Assert.Equal(2, await _cluster[1].WaitForExitAsync());
-        return _cluster[1].Said;
+        return _cluster[1].Output;
     }
 
     private async Task AssertServesAsync(bool stops = true)

@@ -31,7 +31,7 @@ public sealed class ShortVolumeTests : IDisposable
         _cluster.Start(1, [.. volume, "env", $"BACKUP={backup}", $"CONFIG={_cluster.Configure(1)}", "sh", "-c", Script, "sh"]);
         await _cluster.PutAsync("restored", ValueOf(Values));
         await _cluster[1].SignalChildAsync("KILL");
-        await _cluster[1].UntilSaidAsync("now contains a new cluster");
+        await _cluster[1].UntilOutputContainsAsync("now contains a new cluster");
 
         await _cluster.PutAsync("recovered", "yes");
         Assert.Equal(ValueOf(7), (await _cluster.Run("get", "k7")).Out.Trim());

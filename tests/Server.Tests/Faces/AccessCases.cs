@@ -110,12 +110,12 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
             await RealCluster.UntilAsync(async () =>
             {
                 if (line.StartsWith("refusal", StringComparison.Ordinal)) Assert.Equal(ErrorCodes.PermissionDenied, await request().OutcomeAsync());
-                return cluster.AuditOf(node).Any(told => (string?)told["user"] == _user && (string?)told["from"] == "127.0.0.1"
-                    && Regex.IsMatch(string.Join(' ', ((string[])["event", "operation", "outcome"]).Select(name => told[name]).OfType<JsonNode>()), $"^{line}$"));
+                return cluster.AuditOf(node).Any(reported => (string?)reported["user"] == _user && (string?)reported["from"] == "127.0.0.1"
+                    && Regex.IsMatch(string.Join(' ', ((string[])["event", "operation", "outcome"]).Select(name => reported[name]).OfType<JsonNode>()), $"^{line}$"));
             });
         }
 
-        Assert.DoesNotContain(cluster.AuditOf(node), told => told.ToJsonString().Contains("secret", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.AuditOf(node), reported => reported.ToJsonString().Contains("secret", StringComparison.Ordinal));
     }
 
     private static (string Name, bool IsGranted, Func<Task> Request)[] Requests(IKeyValueClient store, long own, long foreign, long revision)

@@ -56,11 +56,11 @@ public sealed class ContainerTests
         await RunAsync("220 keys", "restore", backup, "--data-dir", cluster.DataOf(3), "--bump-revision", "1000");
     }
 
-    private static async Task RunAsync(string said, params string[] arguments)
+    private static async Task RunAsync(string output, params string[] arguments)
     {
         using RealNode command = RealNode.Run([.. Limited, RealNode.Executable, "snapshot", .. arguments]);
-        Assert.True(await command.WaitForExitAsync() == 0, command.Said);
-        Assert.True(command.Said.Contains(said, StringComparison.Ordinal), command.Said);
+        Assert.True(await command.WaitForExitAsync() == 0, command.Output);
+        Assert.True(command.Output.Contains(output, StringComparison.Ordinal), command.Output);
     }
 
     /// <summary>Overwrites each key twice, with 16 concurrent writers.</summary>

@@ -67,8 +67,8 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         using HttpResponseMessage rejected = await _http.GetAsync(new Uri($"http://{_cluster.Addresses[0]}/get?key=a"));
         Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (rejected.StatusCode, rejected.Headers.RetryAfter?.Delta));
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [_cluster.Addresses[0]], RequestTimeout = TimeSpan.FromSeconds(2) });
-        NoLeaderException told = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
-        Assert.Matches("has reached its (connection limit|limit on connections)", told.Message);
+        NoLeaderException error = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
+        Assert.Matches("has reached its (connection limit|limit on connections)", error.Message);
         await _cluster.UntilLoggedAsync(1, "limit of 108 open connections is reached");
         Assert.Single(_cluster.LogOf(1).Split('\n'), line => line.Contains("limit of 108 open connections is reached", StringComparison.Ordinal));
     }
@@ -78,7 +78,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     {
         Start(1, files: 160);
         Assert.Equal(2, await _cluster[1].WaitForExitAsync());
-        Assert.Contains("ulimit -n: found 160 open files", _cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains("ulimit -n: found 160 open files", _cluster[1].Output, StringComparison.Ordinal);
     }
 
     private static bool IsHealthCheck(string kind) => kind.EndsWith("health check", StringComparison.Ordinal);
@@ -99,12 +99,12 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
                 Assert.True(DateTime.UtcNow < end, "the flood does not arrive");
             await _cluster[restarted].KillAsync();
             Start(restarted);
-            while (!_cluster[restarted].Said.Contains("listens on", StringComparison.Ordinal) && !_cluster[restarted].HasExited) await PutAsync(third);
+            while (!_cluster[restarted].Output.Contains("listens on", StringComparison.Ordinal) && !_cluster[restarted].HasExited) await PutAsync(third);
             long start = Stopwatch.GetTimestamp();
             await eyes.ReadyAsync(restarted);
             TimeSpan back = Stopwatch.GetElapsedTime(start);
 
-            await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Said.Contains($"Connected to node {node}", StringComparison.Ordinal)));
+            await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Output.Contains($"Connected to node {node}", StringComparison.Ordinal)));
 
             // At the node's port, health checks may crowd each other out, because members must not wait for them.
             foreach (string port in IsHealthCheck(kind.Name) ? ports[1..] : ports)
@@ -123,7 +123,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     }
 
     private DateTime TimeOf(int node, string words) => DateTime.Parse(
-        _cluster[node].Said.Split('\n').First(line => line.Contains(words, StringComparison.Ordinal)).Split(' ')[0], CultureInfo.InvariantCulture);
+        _cluster[node].Output.Split('\n').First(line => line.Contains(words, StringComparison.Ordinal)).Split(' ')[0], CultureInfo.InvariantCulture);
 
     private async Task PutAsync(int node)
     {

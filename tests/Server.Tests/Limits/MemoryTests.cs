@@ -85,8 +85,8 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         output.WriteLine($"{applied} puts applied, {rejected} rejected");
         await RealCluster.UntilAsync(async () =>
         {
-            Assert.DoesNotMatch("OutOfMemory|Insufficient memory", cluster[1].Said);
-            Assert.False(cluster[1].HasExited, cluster[1].Said);
+            Assert.DoesNotMatch("OutOfMemory|Insufficient memory", cluster[1].Output);
+            Assert.False(cluster[1].HasExited, cluster[1].Output);
             return await Record.ExceptionAsync(() => client.PutAsync("first"u8.ToArray(), new byte[MiB]).AsTask()) is null;
         });
         Assert.True(applied > 0 && rejected > 0, $"{applied} puts were applied, and {rejected} were rejected.");

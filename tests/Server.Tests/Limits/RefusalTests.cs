@@ -159,7 +159,7 @@ public sealed class RejectionTests
         int[] ports = FreePorts.Take(2);
         using RealCluster cluster = new($"[monitoring]\nprometheus_enabled = true\nprometheus_port = {ports[1]}", nodes: 1);
         using RealNode node = RealNode.Override(cluster.Configure(1), [$"cluster.listen_address=localhost:{ports[0]}", $"cluster.advertise_address={cluster.Addresses[0]}"]);
-        await RealCluster.UntilAsync(() => Task.FromResult(node.HasExited || node.Said.Contains("listens on", StringComparison.Ordinal)));
+        await RealCluster.UntilAsync(() => Task.FromResult(node.HasExited || node.Output.Contains("listens on", StringComparison.Ordinal)));
         IPEndPoint[] listening = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
         Assert.Equal(listening.Single(one => one.Port == ports[0]).Address, listening.Single(one => one.Port == ports[1]).Address);
 

@@ -17,14 +17,14 @@ public sealed class LogFileTests
         DirectoryInfo inTheWay = Directory.CreateDirectory(log + ".1");
         using (FileStream file = new(log, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(LineWriter.FileBytesMax + 1);
         await cluster.Run("put", "", "refused");
-        await UntilSaidAsync("cannot write or rotate");
+        await UntilOutputContainsAsync("cannot write or rotate");
         await cluster.PutAsync("a", "1");
         inTheWay.Delete();
-        await UntilSaidAsync($"logging to {log} has resumed");
+        await UntilOutputContainsAsync($"logging to {log} has resumed");
         Assert.Contains("lines were lost", cluster.LogOf(1), StringComparison.Ordinal);
         Assert.Equal(0, await cluster[1].TerminateAsync());
 
-        Task UntilSaidAsync(string text) => RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains(text, StringComparison.Ordinal)));
+        Task UntilOutputContainsAsync(string text) => RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Output.Contains(text, StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class LogFileTests
         Directory.CreateDirectory(Path.GetDirectoryName(log)!);
         cluster.Start(1, "sh", "-c", """mkfifo "$0" && exec "$@" """, log);
         await cluster.PutAsync("a", "1");
-        await RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains($"writing to {log} has been blocked", StringComparison.Ordinal)));
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Output.Contains($"writing to {log} has been blocked", StringComparison.Ordinal)));
         Assert.Equal(0, await cluster[1].TerminateAsync());
     }
 

@@ -49,13 +49,13 @@ public sealed class MembershipTests(ITestOutputHelper output)
             if (restart == 5) Directory.Delete(cluster.DataOf(2), recursive: true);
             cluster.Start(2);
             await Waiting.UntilAsync(
-                () => cluster[2].Said.Contains("has been removed", StringComparison.Ordinal) || cluster[2].Said.Contains(Removed, StringComparison.Ordinal),
-                () => cluster[2].Said);
+                () => cluster[2].Output.Contains("has been removed", StringComparison.Ordinal) || cluster[2].Output.Contains(Removed, StringComparison.Ordinal),
+                () => cluster[2].Output);
             Assert.Equal(Voters(1), await MembersAsync(cluster, 1));
         }
 
         await RunAdminCommandAsync(cluster, "join", "2", "--address", cluster.Addresses[1]);
-        await cluster[2].UntilSaidAsync("PROMOTED TO VOTER");
+        await cluster[2].UntilOutputContainsAsync("PROMOTED TO VOTER");
         Assert.Equal(Voters(1, 2), await MembersAsync(cluster, 1));
     }
 
@@ -78,7 +78,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
             Directory.Delete(cluster.DataOf(node), recursive: true);
             cluster.Start(node);
-            await cluster[node].UntilSaidAsync($"dengine replace {node}");
+            await cluster[node].UntilOutputContainsAsync($"dengine replace {node}");
             Assert.Equal(all, (await MembersAsync(cluster, other)).Replace($"{node} replaced", $"{node} active", StringComparison.Ordinal));
             await RunAdminCommandAsync(cluster, "replace", $"{node}");
             Assert.Equal(all, await MembersAsync(cluster, node));

@@ -108,7 +108,7 @@ public sealed class MonitoringExampleTests
         using RealNode promtool = RealNode.Run(["promtool", .. arguments]);
 
         // Evaluating the rules takes about 15 seconds of CPU, which promtool has to share with the tests that run concurrently.
-        Assert.True(await promtool.WaitForExitAsync(TimeSpan.FromMinutes(5)) == 0, promtool.Said);
+        Assert.True(await promtool.WaitForExitAsync(TimeSpan.FromMinutes(5)) == 0, promtool.Output);
     }
 
     private sealed class EmptyDatabase : ReplicatedDatabase

@@ -67,12 +67,12 @@ public sealed class AcknowledgementTests
                 """);
             const string calls = "pwrite64,fsync,fdatasync,sendto,sendmsg";
             using Process node = Strace.Start(output, calls, RealNode.Executable, "start", $"CONFIG_PATH={config}");
-            Task<string> said = node.StandardOutput.ReadToEndAsync(), saidWrong = node.StandardError.ReadToEndAsync();
+            Task<string> standardOutput = node.StandardOutput.ReadToEndAsync(), errorOutput = node.StandardError.ReadToEndAsync();
             await PutAsync(port);
             string child = await File.ReadAllTextAsync($"/proc/{node.Id}/task/{node.Id}/children");
             using (Process kill = Process.Start("kill", ["-TERM", child.Trim()])) await kill.WaitForExitAsync();
             await node.WaitForExitAsync().WaitAsync(RealCluster.WaitLimit);
-            Assert.True(node.ExitCode == 0, await said + await saidWrong);
+            Assert.True(node.ExitCode == 0, await standardOutput + await errorOutput);
             return Strace.Read(output);
         }
         finally

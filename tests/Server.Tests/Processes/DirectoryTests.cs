@@ -16,7 +16,7 @@ public sealed class DirectoryTests
         await cluster.LeaderAsync();
         using RealNode second = RealNode.Override(config, [$"cluster.listen_address=127.0.0.1:{FreePorts.Take(1)[0]}", "monitoring.prometheus_enabled=false"], unlocked);
         Assert.NotEqual(0, await second.WaitForExitAsync());
-        Assert.Contains($"The data directory {cluster.DataOf(1)} is in use", second.Said, StringComparison.Ordinal);
+        Assert.Contains($"The data directory {cluster.DataOf(1)} is in use", second.Output, StringComparison.Ordinal);
         await cluster.PutAsync("k", "v");
 
         // A directory that is in use cannot be reset either.
@@ -33,8 +33,8 @@ public sealed class DirectoryTests
         File.CreateSymbolicLink(Path.Combine(cluster.MakeDataOf(1), "LOCK"), "LOCK");
         cluster.Start(1);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains($"the lock file {Path.Combine(cluster.DataOf(1), "LOCK")} cannot be opened", cluster[1].Said, StringComparison.Ordinal);
-        Assert.DoesNotContain("in use", cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains($"the lock file {Path.Combine(cluster.DataOf(1), "LOCK")} cannot be opened", cluster[1].Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("in use", cluster[1].Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class DirectoryTests
     private static string Only(RealCluster cluster, int node) => $$"""cluster.initial_cluster=[{ id = {{node}}, address = "{{cluster.Addresses[node - 1]}}" }]""";
 
     private static string LineWith(RealNode node, string text) =>
-        Assert.Single(node.Said.Split('\n'), line => line.Contains(text, StringComparison.Ordinal));
+        Assert.Single(node.Output.Split('\n'), line => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Copies with <c>cp -r</c>, as an operator would.</summary>
     internal static void CopyDirectory(string from, string to)

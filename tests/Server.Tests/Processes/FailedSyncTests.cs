@@ -17,7 +17,7 @@ public sealed class FailedSyncTests
             RealNode.Executable, "snapshot", "save", backup, "--force", "--endpoints", cluster.Endpoints, "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
 
         Assert.NotEqual(ExitCode.Done, await save.WaitForExitAsync());
-        await save.UntilSaidAsync("b.snap.partial failed: Input/output error");
+        await save.UntilOutputContainsAsync("b.snap.partial failed: Input/output error");
         Assert.Equal("the older one", await File.ReadAllTextAsync(backup));
         Assert.False(File.Exists(backup + ".partial"));
     }

@@ -37,7 +37,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         cluster.Start(2);
         cluster.Start(3);
         Assert.Equal(2, await cluster[3].WaitForExitAsync());
-        Assert.Contains("belongs to node 2 of cluster", cluster[3].Said, StringComparison.Ordinal);
+        Assert.Contains("belongs to node 2 of cluster", cluster[3].Output, StringComparison.Ordinal);
 
         // With an empty directory, node 3 is not the voter that acknowledged the second write.
         await ResetAsync(cluster, 3);
@@ -109,7 +109,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         foreach (int node in (int[])[2, 3])
         {
             Assert.Equal(2, await cluster[node].WaitForExitAsync());
-            Assert.Contains($"belongs to node {5 - node} of cluster", cluster[node].Said, StringComparison.Ordinal);
+            Assert.Contains($"belongs to node {5 - node} of cluster", cluster[node].Output, StringComparison.Ordinal);
         }
 
         Exchange(cluster, 2, 3);
@@ -197,7 +197,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Move(image, cluster.DataOf(node));
         cluster.Start(node);
         await Waiting.UntilAsync(() => cluster.HasLogged(node, "data directory is an outdated copy") || cluster[node].HasExited);
-        Assert.False(cluster[node].HasExited, cluster[node].Said);
+        Assert.False(cluster[node].HasExited, cluster[node].Output);
         Assert.Contains($"dengine replace {node}", cluster.LogOf(node), StringComparison.Ordinal);
         await DoesNotServeAsync(cluster, node);
 
@@ -278,9 +278,9 @@ public sealed class ForeignDirectoryTests : IDisposable
             using (response)
             {
                 Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-                string said = await response.Content.ReadAsStringAsync();
-                Assert.Contains(reason, said, StringComparison.Ordinal);
-                Assert.Contains("dengine replace 1", said, StringComparison.Ordinal);
+                string text = await response.Content.ReadAsStringAsync();
+                Assert.Contains(reason, text, StringComparison.Ordinal);
+                Assert.Contains("dengine replace 1", text, StringComparison.Ordinal);
             }
         }
 
@@ -370,6 +370,6 @@ public sealed class ForeignDirectoryTests : IDisposable
     private static async Task NoLeaderAsync(RealCluster cluster, params int[] nodes)
     {
         await cluster.OutlastElectionsAsync(nodes);
-        Assert.All(nodes, node => Assert.DoesNotContain("Became leader", cluster[node].Said, StringComparison.Ordinal));
+        Assert.All(nodes, node => Assert.DoesNotContain("Became leader", cluster[node].Output, StringComparison.Ordinal));
     }
 }

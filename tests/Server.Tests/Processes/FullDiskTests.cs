@@ -134,16 +134,16 @@ public sealed class FullDiskTests : IDisposable
 
         // Node 3 may have written a small snapshot of its own, which is how a full disk gets free space again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
-        string said = "";
+        string output = "";
         await Waiting.UntilAsync(
             async () =>
             {
                 using HttpResponseMessage readiness = await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"));
-                said = await readiness.Content.ReadAsStringAsync();
+                output = await readiness.Content.ReadAsStringAsync();
                 return readiness.StatusCode == HttpStatusCode.ServiceUnavailable
-                    && (said.Contains("Free up space", StringComparison.Ordinal) || said.Contains("Enlarge the volume", StringComparison.Ordinal));
+                    && (output.Contains("Free up space", StringComparison.Ordinal) || output.Contains("Enlarge the volume", StringComparison.Ordinal));
             },
-            () => said);
+            () => output);
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);
 
         disk.FreeUpSpace(cluster[3]);

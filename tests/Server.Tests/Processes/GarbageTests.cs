@@ -44,10 +44,10 @@ public sealed class GarbageTests(ITestOutputHelper output)
         await Task.WhenAll(attacks).WaitAsync(RealCluster.WaitLimit);
         for (int node = 1; node <= 3; node++)
         {
-            await cluster[node].UntilSaidAsync("Closed a connection from 127.0.0.1");
-            string[] lines = LinesWith(cluster[node].Said, "Closed a connection from 127.0.0.1");
+            await cluster[node].UntilOutputContainsAsync("Closed a connection from 127.0.0.1");
+            string[] lines = LinesWith(cluster[node].Output, "Closed a connection from 127.0.0.1");
             Assert.Single(lines);
-            output.WriteLine(cluster[node].Said);
+            output.WriteLine(cluster[node].Output);
         }
         Assert.Equal((1, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(1)));
         if (memory is { } before) Assert.InRange(cluster[1].PeakMemory!.Value - before, 0, MemoryGrowthMax);
@@ -70,7 +70,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             Assert.Contains("\"too_large\"", response, StringComparison.Ordinal);
         });
         Assert.Equal(0, (await cluster.Run("put", "k", "w")).ExitCode);
-        Assert.Empty(LinesWith(cluster[1].Said, " error "));
+        Assert.Empty(LinesWith(cluster[1].Output, " error "));
         if (memory is not { } before)
         {
             output.WriteLine("this system does not say how much memory a process has had: not looked at");
@@ -102,8 +102,8 @@ public sealed class GarbageTests(ITestOutputHelper output)
             """);
         using (RealNode stranger = new(config))
         {
-            await stranger.UntilSaidAsync("rejected this node");
-            await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
+            await stranger.UntilOutputContainsAsync("rejected this node");
+            await cluster[1].UntilOutputContainsAsync("Closed a connection from 127.0.0.1");
 
             // The cluster accepts writes during several more connection attempts.
             int rejected = toFirst.Pipes.Count;
@@ -112,19 +112,19 @@ public sealed class GarbageTests(ITestOutputHelper output)
                 Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
                 return toFirst.Pipes.Count > rejected + 3;
             });
-            string rejection = Assert.Single(LinesWith(stranger.Said, "rejected this node"));
+            string rejection = Assert.Single(LinesWith(stranger.Output, "rejected this node"));
             Assert.Contains("it belongs to cluster \"dengine\"", rejection, StringComparison.Ordinal);
-            string closed = Assert.Single(LinesWith(cluster[1].Said, "Closed a connection from 127.0.0.1"));
+            string closed = Assert.Single(LinesWith(cluster[1].Output, "Closed a connection from 127.0.0.1"));
             Assert.Contains("expects cluster \"another\"", closed, StringComparison.Ordinal);
-            output.WriteLine(stranger.Said);
-            output.WriteLine(cluster[1].Said);
+            output.WriteLine(stranger.Output);
+            output.WriteLine(cluster[1].Output);
         }
         directory.Delete(recursive: true);
         Assert.Equal((1, term), (await cluster.LeaderAsync(), await cluster.TermOfAsync(1)));
     }
 
-    private static string[] LinesWith(string said, string what) =>
-        [.. said.Split(Environment.NewLine).Where(line => line.Contains(what, StringComparison.Ordinal))];
+    private static string[] LinesWith(string output, string what) =>
+        [.. output.Split(Environment.NewLine).Where(line => line.Contains(what, StringComparison.Ordinal))];
 
     private static byte[] Hello(string cluster)
     {

@@ -28,11 +28,11 @@ internal sealed class NodeEyes(RealCluster cluster) : IDisposable
                 last = error.Message;
             }
 
-            if (cluster[node].HasExited) throw new FindingException($"node {node} has ended and said: {cluster[node].Said}");
+            if (cluster[node].HasExited) throw new FindingException($"node {node} has ended and said: {cluster[node].Output}");
             await Task.Delay(20);
         }
 
-        throw new FindingException($"node {node} is not ready after {RealCluster.WaitLimit.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Said}");
+        throw new FindingException($"node {node} is not ready after {RealCluster.WaitLimit.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Output}");
     }
 
     /// <summary>Returns every key with the prefix, as read through one node.</summary>

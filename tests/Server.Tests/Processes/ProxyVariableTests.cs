@@ -83,18 +83,18 @@ public sealed class ProxyVariableTests : IAsyncLifetime
     {
         _status = StatusCodes.Status403Forbidden;
 
-        string said = await RunAsync([RealNode.Executable, "backup", "list", "--from", "s3://backups/a?endpoint=http://s3.invalid"], succeeds: false);
+        string reported = await RunAsync([RealNode.Executable, "backup", "list", "--from", "s3://backups/a?endpoint=http://s3.invalid"], succeeds: false);
 
         Assert.Contains("s3.invalid", _proxied);
-        Assert.Contains($"through the proxy {ProxyAddress}", said, StringComparison.Ordinal);
-        Assert.DoesNotContain(ProxyPassword, said, StringComparison.Ordinal);
+        Assert.Contains($"through the proxy {ProxyAddress}", reported, StringComparison.Ordinal);
+        Assert.DoesNotContain(ProxyPassword, reported, StringComparison.Ordinal);
     }
 
     private async Task<string> RunAsync(string[] command, bool succeeds = true)
     {
         using RealNode process = RealNode.Run([.. WithProxy, .. command]);
         int exitCode = await process.WaitForExitAsync();
-        Assert.True((exitCode == 0) == succeeds, $"exit code {exitCode}: {process.Said}");
-        return process.Said;
+        Assert.True((exitCode == 0) == succeeds, $"exit code {exitCode}: {process.Output}");
+        return process.Output;
     }
 }

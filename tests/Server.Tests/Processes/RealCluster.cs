@@ -121,7 +121,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         File.Exists(PathOfLog(node)) && LogOf(node).Contains(text, StringComparison.Ordinal);
 
     public Task UntilLoggedAsync(int node, string text) =>
-        Waiting.UntilAsync(() => HasLogged(node, text), () => $"node {node} does not log \"{text}\": {this[node].Said}");
+        Waiting.UntilAsync(() => HasLogged(node, text), () => $"node {node} does not log \"{text}\": {this[node].Output}");
 
     public Task<Session> Run(params string[] arguments) => RunWith(input: null, arguments);
 
@@ -142,7 +142,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public async Task<int> LeaderAsync(int? other = null)
     {
         int? leader = null;
-        await Waiting.UntilAsync(async () => (leader = await AskAsync()) is not null && leader != other, () => string.Join(Environment.NewLine, _nodes.Select(n => n?.Said)));
+        await Waiting.UntilAsync(async () => (leader = await AskAsync()) is not null && leader != other, () => string.Join(Environment.NewLine, _nodes.Select(n => n?.Output)));
         return leader!.Value;
 
         async Task<int?> AskAsync() => await Run("cluster", "--json") is { ExitCode: 0 } cluster
@@ -169,7 +169,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         for (int round = 0; round <= 5; round++)
         {
             if (round > 0) await Task.Delay(QuickTimeoutMaxMs);
-            foreach (int node in running) await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => ViewOfAsync(node)) is null, () => this[node].Said);
+            foreach (int node in running) await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => ViewOfAsync(node)) is null, () => this[node].Output);
         }
     }
 

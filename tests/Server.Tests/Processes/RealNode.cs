@@ -19,7 +19,7 @@ internal sealed class RealNode : IDisposable
     public static readonly bool IsNative = !File.Exists($"{Executable}.dll");
 
     private readonly Process _process;
-    private readonly StringBuilder _said = new();
+    private readonly StringBuilder _output = new();
 
     /// <summary>Whether the test has sent a signal that ends the process.</summary>
     private bool _isSignalled;
@@ -42,14 +42,14 @@ internal sealed class RealNode : IDisposable
         if (!TestSize.IsFull) start.Environment["DOTNET_TC_CallCounting"] = "0";
         if (environment is { } variable) start.Environment[variable.Name] = variable.Value;
         _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => Hear(line.Data);
-        _process.ErrorDataReceived += (_, line) => Hear(line.Data);
+        _process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
+        _process.ErrorDataReceived += (_, line) => OnOutputLine(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
         string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
-        string? Describe() => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Said.Split('\n').TakeLast(12))}" : null;
-        NodeWatch.Add(name, () => Said, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
+        string? Describe() => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
+        NodeWatch.Add(name, () => Output, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 
     /// <summary>Starts a node with an environment variable, and settings that override the configuration, such as <c>cluster.node_id=2</c>.</summary>
@@ -62,18 +62,18 @@ internal sealed class RealNode : IDisposable
     /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
-    public string Said
+    public string Output
     {
         get
         {
-            lock (_said) return _said.ToString();
+            lock (_output) return _output.ToString();
         }
     }
 
     public bool HasExited => _process.HasExited;
 
     /// <summary>Waits for text in the output, which lags the event it reports. Unlike the log file, it has no lines of earlier runs.</summary>
-    public Task UntilSaidAsync(string text) => Waiting.UntilAsync(() => Said.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Said}");
+    public Task UntilOutputContainsAsync(string text) => Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Output}");
 
     /// <summary>Kills the process, as kill -9 does.</summary>
     public async Task KillAsync()
@@ -183,19 +183,19 @@ internal sealed class RealNode : IDisposable
     private string? FindMishap()
     {
         NoteExit();
-        if (Said.Contains(nameof(InvariantViolationException), StringComparison.Ordinal)) return "has broken an invariant";
+        if (Output.Contains(nameof(InvariantViolationException), StringComparison.Ordinal)) return "has broken an invariant";
         if (_isEndAwaited) return null;
         if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";
 
         // The test may have killed it while it was ending, or it may have failed during a stop.
         // "Cannot go on" is how earlier releases log a fatal error.
         string[] fatal = ["this node has to stop", "Fatal error, the process must exit", "Cannot go on"];
-        return fatal.Any(text => Said.Contains(text, StringComparison.Ordinal)) ? "had to stop" : null;
+        return fatal.Any(text => Output.Contains(text, StringComparison.Ordinal)) ? "had to stop" : null;
     }
 
-    private void Hear(string? line)
+    private void OnOutputLine(string? line)
     {
         if (line is null) return;
-        lock (_said) _said.AppendLine(line);
+        lock (_output) _output.AppendLine(line);
     }
 }

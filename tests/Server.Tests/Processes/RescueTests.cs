@@ -23,10 +23,10 @@ public sealed class RescueTests
         if (isReplacedByCopy) File.WriteAllBytes(log, copy);
         else File.Delete(log);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains($"deleted, renamed or replaced {Path.GetFileName(log)}", cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains($"deleted, renamed or replaced {Path.GetFileName(log)}", cluster[1].Output, StringComparison.Ordinal);
         cluster.Start(1);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains("may be missing writes that the node acknowledged", cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains("may be missing writes that the node acknowledged", cluster[1].Output, StringComparison.Ordinal);
 
         Assert.Contains("now contains a new cluster", (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).Out, StringComparison.Ordinal);
         cluster.Start(1);
@@ -105,7 +105,7 @@ public sealed class RescueTests
         {
             cluster.Start(1);
             Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-            Assert.Contains("Restore an intact copy of the snapshot", cluster[1].Said, StringComparison.Ordinal);
+            Assert.Contains("Restore an intact copy of the snapshot", cluster[1].Output, StringComparison.Ordinal);
         }
     }
 

@@ -44,7 +44,7 @@ public sealed class SupervisionTests
         using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         using RealNode node = Start(cluster, Path.Combine(cluster.MakeDataOf(2), "gone"), FreePorts.Take(1)[0]);
 
-        await node.UntilSaidAsync("failed to send READY=1");
+        await node.UntilOutputContainsAsync("failed to send READY=1");
 
         await cluster.PutAsync("key", "value");
         Assert.Equal(0, await node.TerminateAsync());

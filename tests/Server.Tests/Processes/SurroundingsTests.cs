@@ -48,7 +48,7 @@ public sealed class SurroundingsTests : IDisposable
         async Task RunAsync(int exitCode, string words, params string[] command)
         {
             using RealNode process = RealNode.Run([.. without, RealNode.Executable, .. command]);
-            Assert.True(await process.WaitForExitAsync() == exitCode && process.Said.Contains(words, StringComparison.Ordinal), $"{command[0]}: {process.Said}");
+            Assert.True(await process.WaitForExitAsync() == exitCode && process.Output.Contains(words, StringComparison.Ordinal), $"{command[0]}: {process.Output}");
         }
     }
 

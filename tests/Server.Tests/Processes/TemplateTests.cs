@@ -87,7 +87,7 @@ public sealed partial class TemplateTests : IDisposable
         await RenderAsync();
         RealNode node = Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);
 
-        await Waiting.UntilAsync(() => RespondsAsync("127.0.0.1", 1, "/healthz"), () => node.Said);
+        await Waiting.UntilAsync(() => RespondsAsync("127.0.0.1", 1, "/healthz"), () => node.Output);
         Assert.Equal(hasIPv6, await RespondsAsync("[::1]", 1, "/healthz"));
     }
 
@@ -101,12 +101,12 @@ public sealed partial class TemplateTests : IDisposable
 
         await StartReadyAsync(4, 5);
 
-        await Waiting.UntilAsync(async () => await VotersAsync() == 5, () => string.Concat(_nodes.Select(node => node.Said)));
+        await Waiting.UntilAsync(async () => await VotersAsync() == 5, () => string.Concat(_nodes.Select(node => node.Output)));
 
         async Task StartReadyAsync(params int[] pods)
         {
             RealNode[] started = [.. pods.Select(pod => Start(pod, ConfigurationOf(pod), "[::1]", hasIPv6: true))];
-            foreach ((int pod, RealNode node) in pods.Zip(started)) await Waiting.UntilAsync(() => RespondsAsync("[::1]", pod, "/readyz"), () => node.Said);
+            foreach ((int pod, RealNode node) in pods.Zip(started)) await Waiting.UntilAsync(() => RespondsAsync("[::1]", pod, "/readyz"), () => node.Output);
         }
 
         async Task<int> VotersAsync()

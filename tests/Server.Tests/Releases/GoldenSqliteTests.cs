@@ -38,7 +38,7 @@ public sealed class GoldenSqliteTests
 
         string file = Assert.Single(Directory.GetFiles(golden.PathOf("scratch"), "scratch-*.db"));
         using var current = new Instance(Path.Combine(AppContext.BaseDirectory, "replicated-sqlite"), golden.PathOf("imported"), "--import", file);
-        await current.Process.UntilSaidAsync("Imported");
+        await current.Process.UntilOutputContainsAsync("Imported");
         await current.AssertServesAsync(served);
 
         // The newest order was canceled, so only the AUTOINCREMENT counter prevents its ID from being reused.
@@ -82,7 +82,7 @@ public sealed class GoldenSqliteTests
 
         public async Task AssertServesAsync(JsonElement served)
         {
-            await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => PostAsync("query", new { sql = "SELECT 1" })) is null, () => Process.Said);
+            await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => PostAsync("query", new { sql = "SELECT 1" })) is null, () => Process.Output);
             foreach (JsonProperty query in served.GetProperty("queries").EnumerateObject())
             {
                 JsonElement rows = (await PostAsync("query", new { sql = query.Name })).GetProperty("values");

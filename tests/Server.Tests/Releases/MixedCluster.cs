@@ -33,7 +33,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     /// <summary>Stops a node, which must not have exited by itself.</summary>
     public async Task StopAsync(int node)
     {
-        Assert.False(Nodes[node].HasExited, Nodes[node].Said);
+        Assert.False(Nodes[node].HasExited, Nodes[node].Output);
         Assert.Equal(0, await Nodes[node].TerminateAsync());
     }
 
@@ -65,7 +65,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     }
 
     /// <summary>Repeats a command until it prints a text, whatever its exit code is.</summary>
-    public async Task<Session> UntilSaysAsync(string text, params string[] arguments)
+    public async Task<Session> UntilPrintsAsync(string text, params string[] arguments)
     {
         Session? last = null;
         await Waiting.UntilAsync(
@@ -120,7 +120,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         for (int node = 1; node <= 3; node++)
         {
             await RealCluster.UntilAsync(() => HasEveryWriteAsync(node));
-            Assert.False(Nodes[node].HasExited, Nodes[node].Said);
+            Assert.False(Nodes[node].HasExited, Nodes[node].Output);
             Assert.Equal(0, (await ViewOfAsync(node)).GetProperty("doubt_index").GetInt64());
         }
     }

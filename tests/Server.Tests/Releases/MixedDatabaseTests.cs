@@ -28,8 +28,8 @@ public sealed class MixedDatabaseTests : IDisposable
         // The current code creates the database of node 1.
         CopyWithCurrentLibraries();
         await RestartAsync(version: 1, current: [1]);
-        Assert.Contains($"DEngine.Sqlite {release}", _instances[2].Process.Said, StringComparison.Ordinal);
-        Assert.DoesNotContain($"DEngine.Sqlite {release}", _instances[1].Process.Said, StringComparison.Ordinal);
+        Assert.Contains($"DEngine.Sqlite {release}", _instances[2].Process.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain($"DEngine.Sqlite {release}", _instances[1].Process.Output, StringComparison.Ordinal);
         await AssertOldResultsAsync(leader: 1);
         await AssertOldResultsAsync(leader: 2);
 
@@ -84,7 +84,7 @@ public sealed class MixedDatabaseTests : IDisposable
         foreach (int node in Nodes)
         {
             Assert.Equal(state, await PostAsync(node, "state"));
-            Assert.DoesNotContain("has halted", _instances[node].Process.Said, StringComparison.Ordinal);
+            Assert.DoesNotContain("has halted", _instances[node].Process.Output, StringComparison.Ordinal);
         }
     }
 
@@ -98,7 +98,7 @@ public sealed class MixedDatabaseTests : IDisposable
         Assert.All(await Task.WhenAll(_instances.Values.Select(instance => instance.Process.TerminateAsync())), exitCode => Assert.Equal(0, exitCode));
         foreach (Instance stopped in _instances.Values)
         {
-            Assert.DoesNotContain("has halted", stopped.Process.Said, StringComparison.Ordinal);
+            Assert.DoesNotContain("has halted", stopped.Process.Output, StringComparison.Ordinal);
             stopped.Process.Dispose();
         }
 
@@ -109,7 +109,7 @@ public sealed class MixedDatabaseTests : IDisposable
             _instances[node] = new Instance(RealNode.Run(program, WriteConfiguration(node), $"{version}"), current.Contains(node));
         }
 
-        foreach (Instance instance in _instances.Values) await instance.Process.UntilSaidAsync(ListensOn);
+        foreach (Instance instance in _instances.Values) await instance.Process.UntilOutputContainsAsync(ListensOn);
         if (replaced is not null)
         {
             await AdministerAsync(1, "lead");
@@ -172,10 +172,10 @@ public sealed class MixedDatabaseTests : IDisposable
     }
 
     private string Logs() =>
-        string.Concat(_instances.Select(node => $"\nNode {node.Key}:\n{string.Join('\n', node.Value.Process.Said.Split('\n').TakeLast(15))}"));
+        string.Concat(_instances.Select(node => $"\nNode {node.Key}:\n{string.Join('\n', node.Value.Process.Output.Split('\n').TakeLast(15))}"));
 
     private sealed record Instance(RealNode Process, bool IsCurrent)
     {
-        public Uri UrlOf(string route) => new($"{Process.Said.Split(ListensOn)[1].Split(Environment.NewLine)[0]}/{route}");
+        public Uri UrlOf(string route) => new($"{Process.Output.Split(ListensOn)[1].Split(Environment.NewLine)[0]}/{route}");
     }
 }

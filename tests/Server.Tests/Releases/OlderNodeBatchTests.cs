@@ -36,13 +36,13 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         IReplicated<IStateMachine> shop = _engines[0].StateMachine<IStateMachine>("shop");
         using (RealNode old = StartReleased())
         {
-            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 0, () => old.Said);
+            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 0, () => old.Output);
             await shop.ProposeBytesAsync(Restock);
-            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 1, () => old.Said);
+            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 1, () => old.Output);
             await LeadAsync(leadsFirst ? 3u : 2u);
 
             // A linearizable read on node 3 proves that the current leader has heard from it.
-            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 1, () => old.Said);
+            await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 1, () => old.Output);
             var rejected = await Assert.ThrowsAsync<InvalidRequestException>(async () => await shop.ProposeBatchAsync([Restock, Restock]));
             Assert.Contains(leadsFirst ? "does not support batches" : "node 3", rejected.Message, StringComparison.OrdinalIgnoreCase);
             await LeadAsync(2);
@@ -52,7 +52,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         // The leader accepts the batch once it has detected that node 3 is gone.
         await Waiting.UntilAsync(async () => await TrySendBatchAsync(shop));
         using RealNode returned = StartReleased();
-        await returned.UntilSaidAsync(HaltCause);
+        await returned.UntilOutputContainsAsync(HaltCause);
         await AssertStockAsync(3, returned);
     }
 
@@ -69,7 +69,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         await _engines[0].StopAsync();
         using (RealNode halted = StartReleased())
         {
-            await halted.UntilSaidAsync(HaltCause);
+            await halted.UntilOutputContainsAsync(HaltCause);
             await halted.KillAsync();
         }
 
@@ -109,7 +109,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
     private async Task AssertStockAsync(long expected, RealNode released)
     {
         long? stock = null;
-        await Waiting.UntilAsync(async () => (stock = await StockOnReleasedAsync()) is not null, () => released.Said);
+        await Waiting.UntilAsync(async () => (stock = await StockOnReleasedAsync()) is not null, () => released.Output);
         Assert.Equal(expected, stock);
     }
 

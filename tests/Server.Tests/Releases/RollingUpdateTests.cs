@@ -130,7 +130,7 @@ public sealed class RollingUpdateTests
         string backup = nodes.DataOf(1) + ".backup";
         await cluster.RunAsync("snapshot", "save", backup);
         using RealNode restore = RealNode.Run(ReleasedTheoryAttribute.ProgramOf(release), "snapshot", "restore", backup, "--data-dir", nodes.DataOf(9));
-        await restore.UntilSaidAsync(Needed);
+        await restore.UntilOutputContainsAsync(Needed);
         Assert.NotEqual(0, await restore.WaitForExitAsync());
 
         await cluster.StopAsync(3);
@@ -139,7 +139,7 @@ public sealed class RollingUpdateTests
         string rejection = "";
         await Waiting.UntilAsync(
             async () => (rejection = (await nodes.Run("replace", "3")).Error).Contains(Needed, StringComparison.Ordinal),
-            () => string.Join(Environment.NewLine, rejection, nodes[1].Said, nodes[2].Said, nodes[3].Said));
+            () => string.Join(Environment.NewLine, rejection, nodes[1].Output, nodes[2].Output, nodes[3].Output));
         await nodes.PutAsync("second", "2");
         await cluster.StopAsync(3);
         nodes.Start(3);
@@ -178,7 +178,7 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "3");
         await cluster.RestartAsync(2, isReleased: false);
         await cluster.RunAsync("transfer", "1");
-        Session response = await cluster.UntilSaysAsync($"feature level {level}", "upgrade");
+        Session response = await cluster.UntilPrintsAsync($"feature level {level}", "upgrade");
         Assert.Equal(level == Newest ? 0 : 1, response.ExitCode);
         if (level == Newest) return;
         Assert.Contains("node 3 runs an older version", response.Error, StringComparison.Ordinal);
@@ -203,7 +203,7 @@ public sealed class RollingUpdateTests
         await cluster.StopAsync(3);
         string[] data = DataOf(cluster.Nodes.DataOf(3));
         cluster.StartReleased(3);
-        await cluster.Nodes[3].UntilSaidAsync(Needed);
+        await cluster.Nodes[3].UntilOutputContainsAsync(Needed);
         Assert.NotEqual(0, await cluster.Nodes[3].WaitForExitAsync());
         Assert.Equal(data, DataOf(cluster.Nodes.DataOf(3)));
         await cluster.UntilWrittenAsync();

@@ -18,7 +18,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
     private readonly string _location = server.LocationOf("production");
     private readonly List<(string[] Option, string State)> _points = [];
-    private readonly List<string> _said = [];
+    private readonly List<string> _output = [];
 
     [S3Fact]
     public async Task After_kills_an_S3_outage_and_the_loss_of_all_disks_five_restore_points_match_what_the_writer_saw()
@@ -68,14 +68,14 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
             for (int node = 1; node <= 3; node++) await cluster[node].KillAsync();
             for (int node = 1; node <= 3; node++) Directory.Delete(cluster.DataOf(node), recursive: true);
-            for (int node = 1; node <= 3; node++) _said.AddRange(cluster[node].Said, cluster.LogOf(node));
+            for (int node = 1; node <= 3; node++) _output.AddRange(cluster[node].Output, cluster.LogOf(node));
         }
 
         output.WriteLine($"{Assert.Single(await archive.ListAsync())}");
         foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(_location, option));
         Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
-        Assert.Contains(_said, static text => text.Contains("the archive s3://backups/production: ", StringComparison.Ordinal));
-        Assert.DoesNotContain(_said, static text => text.Contains(AwsEnvironment.SecretKey, StringComparison.Ordinal) || text.Contains("Signature=", StringComparison.Ordinal));
+        Assert.Contains(_output, static text => text.Contains("the archive s3://backups/production: ", StringComparison.Ordinal));
+        Assert.DoesNotContain(_output, static text => text.Contains(AwsEnvironment.SecretKey, StringComparison.Ordinal) || text.Contains("Signature=", StringComparison.Ordinal));
     }
 
     [S3Fact]
@@ -116,9 +116,9 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             Session keyless = await Session.Run("backup", "verify", "--from", location);
             Assert.Equal(1, keyless.ExitCode);
             Assert.Contains(ids[0], keyless.Out, StringComparison.Ordinal);
-            for (int node = 1; node <= 3; node++) _said.AddRange(cluster[node].Said, cluster.LogOf(node));
-            Assert.All(ids, id => Assert.Contains(_said, text => text.Contains($"with the key {id}", StringComparison.Ordinal)));
-            Assert.All(KeyFile.Read(keys).Keys, key => Assert.DoesNotContain(_said, text => text.Contains(key.ToLine()[^32..], StringComparison.Ordinal)));
+            for (int node = 1; node <= 3; node++) _output.AddRange(cluster[node].Output, cluster.LogOf(node));
+            Assert.All(ids, id => Assert.Contains(_output, text => text.Contains($"with the key {id}", StringComparison.Ordinal)));
+            Assert.All(KeyFile.Read(keys).Keys, key => Assert.DoesNotContain(_output, text => text.Contains(key.ToLine()[^32..], StringComparison.Ordinal)));
         }
         finally
         {
@@ -153,7 +153,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     {
         await writer.WriteOnAsync();
         cluster.Start(node, Talkative);
-        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.ViewOfAsync(node)) is null, () => cluster[node].Said);
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.ViewOfAsync(node)) is null, () => cluster[node].Output);
         await writer.WriteOnAsync();
     }
 
@@ -161,7 +161,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     {
         int leader = await cluster.LeaderAsync();
         await cluster[leader].KillAsync();
-        _said.Add(cluster[leader].Said);
+        _output.Add(cluster[leader].Output);
         return leader;
     }
 
@@ -184,7 +184,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         using RealCluster cluster = new(nodes: 1);
         Session restore = await Session.Run(["snapshot", "restore", "--from", location, .. option, "--config", cluster.Configure(1)]);
         Assert.True(restore.ExitCode == 0, restore.Error);
-        _said.AddRange(restore.Out, restore.Error);
+        _output.AddRange(restore.Out, restore.Error);
         output.WriteLine($"{string.Join(' ', option)}: {restore.Out}");
         cluster.Start(1);
         _ = await cluster.LeaderAsync();

@@ -33,9 +33,9 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [S3Fact]
     public async Task A_wrong_secret_and_a_wrong_bucket_give_different_errors()
     {
-        string said = await ListAsync(server.LocationOf("a"), "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2");
-        Assert.Contains("The credentials are invalid", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("hunter2", said, StringComparison.Ordinal);
+        string text = await ListAsync(server.LocationOf("a"), "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2");
+        Assert.Contains("The credentials are invalid", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
         using S3Archive archive = Files.OpenS3(server.LocationOf("a").Replace(S3Server.Bucket, "other", StringComparison.Ordinal));
         Assert.Contains("bucket \"other\" does not exist", Assert.ThrowsAny<IOException>(() => archive.Names()).Message, StringComparison.Ordinal);
     }
@@ -47,10 +47,10 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     public async Task A_response_that_echoes_the_request_does_not_leak_its_secrets_into_a_message(string page)
     {
         using ScriptedServer echo = new(request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
-        string said = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");
-        Assert.Contains($"{echo.Endpoint} responded with", said, StringComparison.Ordinal);
-        Assert.DoesNotContain(Token, said, StringComparison.Ordinal);
-        Assert.DoesNotMatch("[0-9a-f]{64}", said);
+        string text = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");
+        Assert.Contains($"{echo.Endpoint} responded with", text, StringComparison.Ordinal);
+        Assert.DoesNotContain(Token, text, StringComparison.Ordinal);
+        Assert.DoesNotMatch("[0-9a-f]{64}", text);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     {
         using RealNode command = RealNode.Run([.. AwsEnvironment.WithoutCredentials, .. variables, RealNode.Executable, "backup", "list", "--from", location]);
         _ = await command.WaitForExitAsync();
-        return command.Said;
+        return command.Output;
     }
 
     private string Write(string name, string text)

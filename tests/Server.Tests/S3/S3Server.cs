@@ -47,12 +47,12 @@ public sealed class S3Server : IAsyncLifetime
             """);
         Start();
         using AmazonS3Client client = CreateClient();
-        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => client.PutBucketAsync(Bucket)) is null, () => Process.Said);
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => client.PutBucketAsync(Bucket)) is null, () => Process.Output);
 
         // The first file that is too large for the server's index waits until the server's parts have found each other.
         await Waiting.UntilAsync(
             async () => await Record.ExceptionAsync(() => client.PutObjectAsync(new() { BucketName = Bucket, Key = "first", ContentBody = new string('x', 1 << 20) })) is null,
-            () => Process.Said);
+            () => Process.Output);
     }
 
     /// <summary>Starts the server, or restarts it after a kill with the same ports and files.</summary>

@@ -35,8 +35,8 @@ internal static class StoreCluster
     public static async Task<long> ReceivedSnapshotAsync(this RealCluster cluster, int node)
     {
         const string Line = "Received a snapshot up to entry ";
-        await cluster[node].UntilSaidAsync(Line);
-        return long.Parse(cluster[node].Said.Split(Line)[1].Split(' ')[0], CultureInfo.InvariantCulture);
+        await cluster[node].UntilOutputContainsAsync(Line);
+        return long.Parse(cluster[node].Output.Split(Line)[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Puts many keys under a prefix, and returns their revisions.</summary>

@@ -54,22 +54,22 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         await using DEngineClient client = cluster.ClientOf(1, 2, 3);
         long start = await client.PutAsync("idle/key", "before");
         await using RunningWatch silent = new(client, "idle/", new() { FromRevision = start });
-        await using RunningWatch told = new(client, "idle/", new() { FromRevision = start, WithProgress = true });
+        await using RunningWatch reported = new(client, "idle/", new() { FromRevision = start, WithProgress = true });
         await silent.UntilAsync(start);
         long compacted = (await client.PutManyAsync("busy/", 100)).Max();
 
         // The silent watch does not expose its progress. It has received some by the time the other watch has received several.
-        for (int beat = 0; beat < 5; beat++) await told.UntilAsync(await client.PutAsync("busy/beat", "value"));
+        for (int beat = 0; beat < 5; beat++) await reported.UntilAsync(await client.PutAsync("busy/beat", "value"));
         Assert.Equal(compacted, await client.CompactAsync(compacted));
-        long progress = told.Revision;
+        long progress = reported.Revision;
         for (int node = 1; node <= 3; node++) await cluster[node].KillAsync();
         for (int node = 1; node <= 3; node++) cluster.Start(node);
         long changed = await client.PutAsync("idle/key", "after");
 
         await using RunningWatch resumed = new(client, "idle/", new() { FromRevision = progress + 1 });
-        await Task.WhenAll(silent.UntilAsync(changed), told.UntilAsync(changed), resumed.UntilAsync(changed));
+        await Task.WhenAll(silent.UntilAsync(changed), reported.UntilAsync(changed), resumed.UntilAsync(changed));
         Assert.Equal([start, changed], silent.EventRevisions);
-        Assert.Equal([start, changed], told.EventRevisions);
+        Assert.Equal([start, changed], reported.EventRevisions);
         Assert.Equal([changed], resumed.EventRevisions);
 
         // Without progress notifications, the watches would have resumed from their last event.

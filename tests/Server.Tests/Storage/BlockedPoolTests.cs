@@ -39,6 +39,6 @@ public sealed class BlockedPoolTests : IDisposable
     private async Task RunAsync(string part)
     {
         using RealNode child = RealNode.Run("dotnet", typeof(BlockedPool).Assembly.Location, BlockedPool.Verb, part, _directory.FullName);
-        Assert.True(await child.WaitForExitAsync() == 0, child.Said);
+        Assert.True(await child.WaitForExitAsync() == 0, child.Output);
     }
 }

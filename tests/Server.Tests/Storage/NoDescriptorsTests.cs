@@ -28,7 +28,7 @@ public sealed class NoDescriptorsTests
         if (newFile == "*.snap") await UntilAsync(cluster[1], () => !HasThread(cluster[1], "dengine-log"));
         await LimitAsync(cluster[1], 0);
         Task writing = PutAsync(client, megabytes);
-        await UntilAsync(cluster[1], () => cluster[1].Said.Contains(Waits, StringComparison.Ordinal));
+        await UntilAsync(cluster[1], () => cluster[1].Output.Contains(Waits, StringComparison.Ordinal));
         await LimitAsync(cluster[1], 1024);
         await writing;
         await cluster.UntilLoggedAsync(1, "Files can be opened again");
@@ -59,13 +59,13 @@ public sealed class NoDescriptorsTests
     private static async Task LimitAsync(RealNode node, int descriptors)
     {
         using RealNode limit = RealNode.Run("prlimit", $"--pid={node.Id}", $"--nofile={descriptors}:");
-        Assert.True(await limit.WaitForExitAsync() == 0, limit.Said + node.Said);
+        Assert.True(await limit.WaitForExitAsync() == 0, limit.Output + node.Output);
     }
 
     private static async Task UntilAsync(RealNode node, Func<bool> isSo)
     {
         bool holds = false;
-        await Waiting.UntilAsync(() => (holds = isSo()) || node.HasExited, () => node.Said);
-        Assert.True(holds, node.Said);
+        await Waiting.UntilAsync(() => (holds = isSo()) || node.HasExited, () => node.Output);
+        Assert.True(holds, node.Output);
     }
 }

@@ -13,10 +13,10 @@ public sealed class StoreProcessTests
     {
         DirectoryInfo temporary = Directory.CreateTempSubdirectory("dengine-tmpdir-");
         using RealNode dev = RealNode.Run("env", $"TMPDIR={temporary.FullName}", RealNode.Executable, "dev", "--listen", "0");
-        await dev.UntilSaidAsync("/ui");
-        string address = Regex.Match(dev.Said, @"ready on (\S+)\. ").Groups[1].Value;
+        await dev.UntilOutputContainsAsync("/ui");
+        string address = Regex.Match(dev.Output, @"ready on (\S+)\. ").Groups[1].Value;
         using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}") };
-        Assert.Contains("<title>DEngine", await client.GetStringAsync(new Uri(Regex.Match(dev.Said, @"http\S+/ui").Value)), StringComparison.Ordinal);
+        Assert.Contains("<title>DEngine", await client.GetStringAsync(new Uri(Regex.Match(dev.Output, @"http\S+/ui").Value)), StringComparison.Ordinal);
         using EventSource watch = await EventSource.OpenAsync(client, "key=greeting");
 
         Assert.Equal(0, (await Session.RunWith(["put", "greeting", "hello", "--ttl", "600"], address)).ExitCode);
@@ -39,11 +39,11 @@ public sealed class StoreProcessTests
     {
         using RealCluster cluster = await RealCluster.StartAsync(1, RealCluster.Quick);
         using RealNode watch = RealNode.Run(RealNode.Executable, "watch", "reply", "--progress", "--timeout", "60", "--endpoints", cluster.Addresses[0]);
-        await watch.UntilSaidAsync("\tprogress");
+        await watch.UntilOutputContainsAsync("\tprogress");
 
         await cluster.PutAsync("reply", "1");
 
-        await watch.UntilSaidAsync("\tput\treply\t1");
+        await watch.UntilOutputContainsAsync("\tput\treply\t1");
         Assert.Equal(0, await watch.TerminateAsync());
     }
 
@@ -54,7 +54,7 @@ public sealed class StoreProcessTests
         int leader = await cluster.LeaderAsync();
         string endpoints = string.Join(',', cluster.Addresses.OrderBy(address => address != cluster.Addresses[leader - 1]));
         using RealNode watch = RealNode.Run(RealNode.Executable, "watch", "", "--prefix", "--from-revision", "1", "--timeout", "60", "--endpoints", endpoints);
-        await watch.UntilSaidAsync("first");
+        await watch.UntilOutputContainsAsync("first");
 
         // The watch is frozen, so these changes are made while it has no node.
         await watch.SignalAsync("STOP");
@@ -62,11 +62,11 @@ public sealed class StoreProcessTests
         await cluster.PutAsync("missed", "2");
         await watch.SignalAsync("CONT");
         await cluster.PutAsync("last", "3");
-        await watch.UntilSaidAsync("last");
+        await watch.UntilOutputContainsAsync("last");
 
         // A put whose outcome was unknown may have been applied twice, at two revisions.
         Assert.Equal(0, await watch.TerminateAsync());
-        string[][] lines = [.. watch.Said.Split(Environment.NewLine).Select(line => line.Split('\t', 2)).Where(columns => columns.Length == 2)];
+        string[][] lines = [.. watch.Output.Split(Environment.NewLine).Select(line => line.Split('\t', 2)).Where(columns => columns.Length == 2)];
         Assert.Equal(["put\tfirst\t1", "put\tmissed\t2", "put\tlast\t3"], lines.Select(line => line[1]).Distinct());
         Assert.Distinct(lines.Select(line => line[0]));
     }

@@ -59,9 +59,9 @@ public sealed class BothProtocolsTests
         using HttpClient http = OfferingBoth(cluster, showsCertificate: false);
         foreach (string? body in Enumerable.Range(0, 90).Select(round => round % 3 == 0 ? null : new string(' ', round % 3 == 1 ? 1000 : 200_000)))
         {
-            (HttpStatusCode status, _, string said) = await SendAsync(http, "/put", body);
+            (HttpStatusCode status, _, string text) = await SendAsync(http, "/put", body);
             Assert.Equal(HttpStatusCode.Unauthorized, status);
-            Assert.Contains("no client certificate was presented", said, StringComparison.Ordinal);
+            Assert.Contains("no client certificate was presented", text, StringComparison.Ordinal);
         }
 
         using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact });

@@ -54,18 +54,18 @@ public sealed class HomelessUserTests
 
     private static async Task PutAsync(RealCluster cluster, TlsCluster files, RealNode node)
     {
-        string said = "";
+        string output = "";
         await Waiting.UntilAsync(
             async () =>
             {
-                Assert.False(node.HasExited, node.Said);
+                Assert.False(node.HasExited, node.Output);
                 using RealNode command = RealNode.Run(
                     [.. Homeless, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem")]);
                 int exitCode = await command.WaitForExitAsync();
-                said = command.Said;
+                output = command.Output;
                 return exitCode == 0;
             },
-            () => $"{said}\n{node.Said}");
+            () => $"{output}\n{node.Output}");
     }
 
     /// <summary>A test that is skipped, with a reason, if a process cannot run under another user id.</summary>

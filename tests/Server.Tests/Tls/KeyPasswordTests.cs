@@ -174,7 +174,7 @@ public sealed class KeyPasswordTests : IDisposable
             "--", "sh", "-c", $"echo \"it has [${KeyPassword.Variable}]\"",
         ]);
         Assert.Equal(0, await job.WaitForExitAsync());
-        await job.UntilSaidAsync("it has []");
+        await job.UntilOutputContainsAsync("it has []");
     }
 
     private static byte[] Pfx(IssuedCertificate issued, string? password)

@@ -15,13 +15,13 @@ public sealed class TlsVersionTests
     [Theory]
     [InlineData(TlsVersion.Tls12, true)]
     [InlineData(TlsVersion.Tls13, false)]
-    public async Task A_node_speaks_no_version_below_its_setting(TlsVersion minimum, bool speaksOlder)
+    public async Task A_node_speaks_no_version_below_its_setting(TlsVersion minimum, bool supportsOlder)
     {
         await using TlsCluster cluster = new() { Configure = (_, tls) => tls.MinVersion = minimum };
         await cluster.StartAsync(2);
 
-        Assert.True(await SpeaksAsync(cluster, cluster.Nodes.Endpoints[0], SslProtocols.Tls13));
-        Assert.Equal(speaksOlder, await SpeaksAsync(cluster, cluster.Nodes.Endpoints[0], SslProtocols.Tls12));
+        Assert.True(await SupportsAsync(cluster, cluster.Nodes.Endpoints[0], SslProtocols.Tls13));
+        Assert.Equal(supportsOlder, await SupportsAsync(cluster, cluster.Nodes.Endpoints[0], SslProtocols.Tls12));
     }
 
     [FactWith("openssl")]
@@ -40,11 +40,11 @@ public sealed class TlsVersionTests
             """, nodes: 1);
         cluster.Start(1, "env", $"OPENSSL_CONF={files.PathOf("openssl.cnf")}");
 
-        await RealCluster.UntilAsync(() => SpeaksAsync(files, cluster.Addresses[0], SslProtocols.Tls13));
-        Assert.False(await SpeaksAsync(files, cluster.Addresses[0], SslProtocols.Tls12));
+        await RealCluster.UntilAsync(() => SupportsAsync(files, cluster.Addresses[0], SslProtocols.Tls13));
+        Assert.False(await SupportsAsync(files, cluster.Addresses[0], SslProtocols.Tls12));
     }
 
-    private static async Task<bool> SpeaksAsync(TlsCluster cluster, string address, SslProtocols version)
+    private static async Task<bool> SupportsAsync(TlsCluster cluster, string address, SslProtocols version)
     {
         try
         {

@@ -61,7 +61,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
         string command = $"dengine {string.Join(' ', arguments)}";
         using RealNode process = RealNode.Run([RealNode.Executable, .. arguments]);
         await Patiently.UntilAsync($"{command} has ended", () => Task.FromResult(process.HasExited), abort);
-        if (await process.WaitForExitAsync() != 0) throw new FindingException($"{command} fails: {process.Said}");
+        if (await process.WaitForExitAsync() != 0) throw new FindingException($"{command} fails: {process.Output}");
     }
 
     private async Task<Ledger.Head> HeadAsync(Link link) =>

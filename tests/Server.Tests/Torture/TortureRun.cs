@@ -18,7 +18,7 @@ internal sealed class TortureRun : IDisposable
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Crew _crew = new();
     private readonly TorturePlan _plan;
-    private readonly Action<string> _say;
+    private readonly Action<string> _log;
     private readonly TextWriter _file;
     private readonly TortureCluster _cluster;
     private readonly History _store, _service;
@@ -27,10 +27,10 @@ internal sealed class TortureRun : IDisposable
 
     /// <param name="plan">What to do.</param>
     /// <param name="parent">Gets a new directory for history, logs and archive, which is kept only if the run fails.</param>
-    /// <param name="say">Receives the progress and the counts.</param>
-    public TortureRun(TorturePlan plan, string parent, Action<string> say)
+    /// <param name="log">Receives the progress and the counts.</param>
+    public TortureRun(TorturePlan plan, string parent, Action<string> log)
     {
-        (_plan, _say) = (plan, say);
+        (_plan, _log) = (plan, log);
         Folder = Directory.CreateDirectory(Path.Combine(parent, $"seed-{plan.Seed}-{Cases.Fresh()}")).FullName;
         _file = TextWriter.Synchronized(File.CreateText(Path.Combine(Folder, "history.txt")));
         _cluster = new TortureCluster(Folder, plan);
@@ -46,9 +46,9 @@ internal sealed class TortureRun : IDisposable
     /// <returns>The failure, or null if the run passed.</returns>
     public async Task<Exception?> RunAsync(CancellationToken interrupted = default)
     {
-        _say($"Seed {_plan.Seed}, {_plan.Duration.TotalMinutes:0.#} minutes, {_plan.Mode.Name}, up to {_plan.Rate} calls a second.");
-        if (_plan.WhyNoFullDisks is { } why) _say($"Full disks are left out: {why}.");
-        _say($"The nodes are {RealNode.Executable}, {(RealNode.IsNative ? "a native file" : "on the .NET runtime")}.");
+        _log($"Seed {_plan.Seed}, {_plan.Duration.TotalMinutes:0.#} minutes, {_plan.Mode.Name}, up to {_plan.Rate} calls a second.");
+        if (_plan.WhyNoFullDisks is { } why) _log($"Full disks are left out: {why}.");
+        _log($"The nodes are {RealNode.Executable}, {(RealNode.IsNative ? "a native file" : "on the .NET runtime")}.");
         _ = _crew.Start(async () =>
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(interrupted, _crew.Abort);
@@ -57,7 +57,7 @@ internal sealed class TortureRun : IDisposable
         Exception? failure = await _crew.RunAsync(PlayAsync);
         _cluster.Dispose();
         await _file.DisposeAsync();
-        foreach (string line in Tally.Lines()) _say(line);
+        foreach (string line in Tally.Lines()) _log(line);
         if (failure is null) Directory.Delete(Folder, recursive: true);
         return failure;
     }
@@ -83,7 +83,7 @@ internal sealed class TortureRun : IDisposable
         Task storeCalls = _workload.CallStoreAsync(stopCalls);
         var faults = Task.WhenAll(Nemesis.LanesOf(_plan).Select((lane, i) => _crew.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
         await Task.Delay(_plan.Duration / 2, abort);
-        Tell("The nodes are restarted as an application with a service, on the .NET runtime.");
+        Log("The nodes are restarted as an application with a service, on the .NET runtime.");
         await new MemberChanges(_cluster, abort).ReleaseApplicationAsync();
         Task serviceCalls = _workload.CallServiceAsync(stopCalls);
         await Task.Delay(_plan.Duration / 2, abort);
@@ -93,16 +93,16 @@ internal sealed class TortureRun : IDisposable
         await Task.WhenAll(storeCalls, serviceCalls);
         abort.ThrowIfCancellationRequested();
 
-        Tell("All faults are healed.");
+        Log("All faults are healed.");
         Ending ending = new(_cluster, _workload, _store, abort);
         long last = await ending.ConvergeAsync();
         lock (_checker) _checker.Finish();
         Ledger.Head ledger = LedgerHistoryChecker.Check(_service.Take().Calls, [.. _workload.Reader.Entries], Tally);
         long bytes = _checker.State.Rows.Sum(row => Values.LengthOf(row.Value));
-        Tell($"The replicas agree with the model: {_checker.State.Rows.Count()} keys with {bytes / (double)TortureCluster.CacheBytes:0.0} times the cache, "
+        Log($"The replicas agree with the model: {_checker.State.Rows.Count()} keys with {bytes / (double)TortureCluster.CacheBytes:0.0} times the cache, "
             + $"and {ledger.Count} events.");
         await ending.RestoreAsync(last, _checker.State, ledger);
-        Tell($"The archive restores revision {last} exactly, with the service.");
+        Log($"The archive restores revision {last} exactly, with the service.");
         if (_plan.IsLong && Missing(bytes).ToArray() is [_, ..] missing) throw new FindingException($"a long run has lacked: {string.Join(", ", missing)}");
     }
 
@@ -115,7 +115,7 @@ internal sealed class TortureRun : IDisposable
             lock (_checker) _checker.CatchUp();
             if (_clock.Elapsed.TotalMinutes < minutes) continue;
             minutes++;
-            Tell($"{Tally.Checked} answers judged, {Tally.SumOf(Tally.Faults)} faults, revision {_store.SeenThrough}");
+            Log($"{Tally.Checked} answers judged, {Tally.SumOf(Tally.Faults)} faults, revision {_store.SeenThrough}");
         }
     }
 
@@ -133,9 +133,9 @@ internal sealed class TortureRun : IDisposable
     /// <summary>Writes a line to the history, with the time of day so that it can be matched to the nodes' logs.</summary>
     private void Note(string line) => _file.WriteLine($"--- {_clock.Elapsed.TotalSeconds:0.000} s, {DateTime.UtcNow:HH:mm:ss.fff}: {line}");
 
-    private void Tell(string line)
+    private void Log(string line)
     {
         Note(line);
-        _say($"{_clock.Elapsed.TotalSeconds,5:0} s  {line}");
+        _log($"{_clock.Elapsed.TotalSeconds,5:0} s  {line}");
     }
 }

@@ -84,7 +84,7 @@ internal abstract class ApplicationProcesses(string usualProgram) : IDisposable
             {
                 using RealNode command = RealNode.Run([RealNode.Executable, .. arguments]);
                 int code = await command.WaitForExitAsync();
-                output = command.Said;
+                output = command.Output;
                 return code == 0;
             },
             () => output + Logs());
@@ -122,7 +122,7 @@ internal abstract class ApplicationProcesses(string usualProgram) : IDisposable
 
     protected Uri Web(int node, string path) => new($"http://127.0.0.1:{_ports[node - 1]}/{path}");
 
-    protected string Logs() => string.Concat(_instances.Values.Select(instance => $"\n{string.Join('\n', instance.Said.Split('\n').TakeLast(15))}"));
+    protected string Logs() => string.Concat(_instances.Values.Select(instance => $"\n{string.Join('\n', instance.Output.Split('\n').TakeLast(15))}"));
 
     protected async Task<JsonElement> UntilOkAsync(Func<Task<HttpResponseMessage>> request)
     {

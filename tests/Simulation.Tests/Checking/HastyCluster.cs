@@ -15,7 +15,7 @@ internal sealed class HastyCluster(int seed)
     private readonly Random _random = new(seed);
     private readonly HistoryRecorder _recorder = new();
     private readonly Dictionary<string, string>[] _nodes = [.. Enumerable.Range(0, NodeCount).Select(_ => new Dictionary<string, string>())];
-    private readonly long[] _heardAt = new long[NodeCount];
+    private readonly long[] _lastContactAt = new long[NodeCount];
 
     // The scheduled events: a node receives a write, or a process continues.
     private readonly PriorityQueue<Action<long>, (long At, int Sequence)> _events = new();
@@ -78,8 +78,8 @@ internal sealed class HastyCluster(int seed)
                 continue;
             }
 
-            _heardAt[i] = Math.Max(_heardAt[i], now + _random.Next(LagMax));
-            At(_heardAt[i], _ => node[key] = value);
+            _lastContactAt[i] = Math.Max(_lastContactAt[i], now + _random.Next(LagMax));
+            At(_lastContactAt[i], _ => node[key] = value);
         }
     }
 

@@ -17,11 +17,11 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options);
-        void Respond(ulong token, ulong next, OrderStatus status, params NodeEvent[] told)
+        void Respond(ulong token, ulong next, OrderStatus status, params NodeEvent[] reported)
         {
             checker.BeforeRequest();
             checker.OnSent(new OrderResponse(1, next, new OrderAnswer(status)));
-            checker.OnRequest(new OrderRequest(1, token, MemberOrder.Transfer(N1)), [.. told], stage[1].Now);
+            checker.OnRequest(new OrderRequest(1, token, MemberOrder.Transfer(N1)), [.. reported], stage[1].Now);
         }
 
         Respond(0, 7, OrderStatus.Confirming);
@@ -36,12 +36,12 @@ public sealed class AdministrationTests
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
         MemberOrder request = MemberOrder.Transfer(N2);
-        void Respond(ulong token, OrderStatus status, params NodeEvent[] told)
+        void Respond(ulong token, OrderStatus status, params NodeEvent[] reported)
         {
             checker.BeforeRequest();
             if (status == OrderStatus.Begun) Assert.True(stage.Raft(1).TransferLeadership(N2, stage[1].Now));
             checker.OnSent(new OrderResponse(1, token + 1, new OrderAnswer(status)));
-            checker.OnRequest(new OrderRequest(1, token, request), [.. told], stage[1].Now);
+            checker.OnRequest(new OrderRequest(1, token, request), [.. reported], stage[1].Now);
         }
 
         Respond(0, OrderStatus.Confirming);
@@ -95,12 +95,12 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new MembershipStatusChecker(stage.Raft(1), stage.Options);
-        var heard = stage.From(2, new HeartbeatResponse(1, 1, stage[2].Identity));
-        checker.BeforeFrame(N2, heard.Sender);
-        checker.OnFrame(heard, []);
-        heard = heard with { Sender = heard.Sender with { Incarnation = new(9, 9) } };
-        checker.BeforeFrame(N2, heard.Sender);
-        Red("IDN", "keeps match 1", () => checker.OnFrame(heard, []));
+        var received = stage.From(2, new HeartbeatResponse(1, 1, stage[2].Identity));
+        checker.BeforeFrame(N2, received.Sender);
+        checker.OnFrame(received, []);
+        received = received with { Sender = received.Sender with { Incarnation = new(9, 9) } };
+        checker.BeforeFrame(N2, received.Sender);
+        Red("IDN", "keeps match 1", () => checker.OnFrame(received, []));
     }
 
     [Fact]

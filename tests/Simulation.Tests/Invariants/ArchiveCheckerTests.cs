@@ -58,8 +58,8 @@ public sealed class ArchiveCheckerTests
     {
         int follower = _stage[1].IsLeader ? 2 : 1;
         ArchiveProgress progress = _stage.Node(follower).Archive!.Writer.Progress;
-        ArchiveTip told = progress.Tip!.Value;
-        (progress.Tip, progress.RestorableIndex) = (told with { History = told.History with { Branch = told.History.Branch + 1 } }, 99);
+        ArchiveTip reported = progress.Tip!.Value;
+        (progress.Tip, progress.RestorableIndex) = (reported with { History = reported.History with { Branch = reported.History.Branch + 1 } }, 99);
         _stage[follower].OnPump();
         Assert.Equal(0, progress.RestorableIndex);
     }

@@ -108,5 +108,5 @@ public sealed class CommandOutcomeCheckerTests
         _books.OnCommitted(entry);
     }
 
-    private static void AssertNoticed(Action told) => Assert.StartsWith("CMD ", Assert.Throws<ViolationException>(told).Message, StringComparison.Ordinal);
+    private static void AssertNoticed(Action reported) => Assert.StartsWith("CMD ", Assert.Throws<ViolationException>(reported).Message, StringComparison.Ordinal);
 }

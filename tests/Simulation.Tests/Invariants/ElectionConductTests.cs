@@ -58,7 +58,7 @@ public sealed class ElectionConductTests
         Respond(null, after: 100);
         Red("TERM", "disturbs a leader", () => Respond(null, after: 99));
         Red("WAIT", "without a valid reason", () => Respond("no", after: 100));
-        Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, told: null, Now + Ms(100)));
+        Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, reported: null, Now + Ms(100)));
     }
 
     [Fact]

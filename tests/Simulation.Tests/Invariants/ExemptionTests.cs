@@ -99,8 +99,8 @@ public sealed class ExemptionTests
     [InlineData("", MembershipStage.Replaced, true, false)]
     public void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExcused)
     {
-        var told = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
-        Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(told));
+        var reported = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
+        Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(reported));
     }
 
     [Theory]

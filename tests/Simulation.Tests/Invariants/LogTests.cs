@@ -74,11 +74,11 @@ public sealed class LogTests
     public void A_recovery_ends_only_when_the_lost_entries_are_back_and_a_minority_accepts_no_loss()
     {
         var stage = new Stage("propose n1; wait 9ms; isolate n2; crash n2 losing what was not synced for 1ms; wait 9ms", "mem-first yes");
-        void Tell(RecoveryStage told, RaftLog log) =>
-            stage.World.Recoveries.OnRecovery(1, N2, stage[2].Identity, log, new RecoveryEvent(told, RecoveryReason.UnsyncedLost, log.Last, log.Last));
-        Red("REC", "but lacks", () => Tell(RecoveryStage.Ended, stage.Raft(2).Log));
-        Tell(RecoveryStage.Ended, stage.Raft(1).Log);
-        Red("REC", "a majority of the voters has lost nothing", () => Tell(RecoveryStage.LossAccepted, stage.Raft(2).Log));
+        void Report(RecoveryStage reported, RaftLog log) =>
+            stage.World.Recoveries.OnRecovery(1, N2, stage[2].Identity, log, new RecoveryEvent(reported, RecoveryReason.UnsyncedLost, log.Last, log.Last));
+        Red("REC", "but lacks", () => Report(RecoveryStage.Ended, stage.Raft(2).Log));
+        Report(RecoveryStage.Ended, stage.Raft(1).Log);
+        Red("REC", "a majority of the voters has lost nothing", () => Report(RecoveryStage.LossAccepted, stage.Raft(2).Log));
     }
 
     /// <summary>Returns the result of a startup of n2 that finds its vote, and entries with the given terms.</summary>

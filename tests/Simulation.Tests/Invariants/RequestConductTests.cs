@@ -47,13 +47,13 @@ public sealed class RequestConductTests
     {
         var checker = new RecoveryNoticeChecker(_stage.Raft(2));
         var question = new RecoveryNotice(1, RecoveryStep.Report, 7, default, RecoveryReason.Damaged, KnowsLeader: false, MayLead: true);
-        var told = new RecoveryEvent(RecoveryStage.MajorityLost, RecoveryReason.UnsyncedLost, default, default);
+        var reported = new RecoveryEvent(RecoveryStage.MajorityLost, RecoveryReason.UnsyncedLost, default, default);
         checker.OnSent(N1, question);
-        foreach (NodeId peer in (NodeId[])[N1, N3]) checker.OnHeard(peer, question with { Step = RecoveryStep.Answer });
-        checker.OnConcluded(told);
-        Red("REC", "has no leader and no corruption", () => checker.OnConcluded(told with { Stage = RecoveryStage.LossAccepted }));
+        foreach (NodeId peer in (NodeId[])[N1, N3]) checker.OnReceived(peer, question with { Step = RecoveryStep.Answer });
+        checker.OnConcluded(reported);
+        Red("REC", "has no leader and no corruption", () => checker.OnConcluded(reported with { Stage = RecoveryStage.LossAccepted }));
         checker.OnSent(N1, question with { Id = 99 });
-        Red("REC", "that a majority is recovering", () => checker.OnConcluded(told));
+        Red("REC", "that a majority is recovering", () => checker.OnConcluded(reported));
     }
 
     [Fact]

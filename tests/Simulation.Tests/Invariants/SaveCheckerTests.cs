@@ -28,7 +28,7 @@ public sealed class SaveCheckerTests
         string checkpoint = saved.Shown().Single(CheckpointFile.IsSnapshot);
         var watcher = new Watcher();
         using var disk = new SimulatedDisk(watcher);
-        watcher.Told = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0, new HashSet<string>()).Before;
+        watcher.Listening = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0, new HashSet<string>()).Before;
         foreach (NamedPage page in CheckpointFile.Read(saved, checkpoint).Pages) Write(disk, page.File, saved.Peek(page.File), syncs.Contains("page", StringComparison.Ordinal));
         if (syncs.Contains("directory", StringComparison.Ordinal)) disk.SyncDirectory();
         Write(disk, "snapshot-new", saved.Peek(checkpoint), isSynced: true);
@@ -188,11 +188,11 @@ public sealed class SaveCheckerTests
     {
         public delegate void Listener(in DiskOperation operation);
 
-        public Listener? Told { get; set; }
+        public Listener? Listening { get; set; }
 
         public DiskFault Before(in DiskOperation operation)
         {
-            Told?.Invoke(operation);
+            Listening?.Invoke(operation);
             return DiskFault.None;
         }
     }

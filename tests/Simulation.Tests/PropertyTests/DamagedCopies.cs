@@ -35,7 +35,7 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         if (happened != EventKind.DiskDone || node.Node is null || Count == CopiesMax) return;
 
         // A directory that has been corrupted before reaches rarer cases.
-        double chance = node.Durable.SaysRecovering ? 0.3 : node.IsCorrupted ? 0.1 : 0.03;
+        double chance = node.Durable.IsMarkedRecovering ? 0.3 : node.IsCorrupted ? 0.1 : 0.03;
         if (!_random.Chance(chance) || !node.HasOwnDirectory || node.Faults.Misdirected is not null) return;
         Count++;
         using SimulatedDisk copy = node.Disk.Copy();

@@ -59,7 +59,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         DiskTruth truth = Truth();
         if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
-        if (owed.SaysRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
+        if (owed.IsMarkedRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
         GenerateSegments(shortChance: 0.7, ref random);
         DiskRegion? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
         string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
@@ -218,7 +218,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         IReadOnlyList<LogPosition> settled = owed.Settled;
         checker.OnStarted(found, settled, after);
         CheckClaim(found, checker, settled);
-        if (_past == PastCorruption.None && !owed.SaysRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
+        if (_past == PastCorruption.None && !owed.IsMarkedRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
             throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
         if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
         owed.OnRecovered(node, found);
@@ -230,7 +230,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         LogRecovery report = found.Storage;
         bool mayClaim = checker.MayClaimCorruption(settled) || checker.Corruption.HasFlag(PastCorruption.Doubt);
-        if (report.Recovery != RecoveryReason.None && !owed.SaysRecovering && !mayClaim)
+        if (report.Recovery != RecoveryReason.None && !owed.IsMarkedRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))
             throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; it was recovering ({_claimed}), or had a snapshot up to {owed.SnapshotBackedIndex}");
@@ -242,7 +242,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     /// last are readable (Y5).</summary>
     private static bool HasPlainGap(DiskTruth truth)
     {
-        if (truth.Copy is not { SaysWhole: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
+        if (truth.Copy is not { IsMarkedIntact: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
         if (truth.Log.Exists(place => place.Role is RegionRole.Cut or RegionRole.Restart or RegionRole.Lost or RegionRole.Fill)) return false;
         DiskRegion[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
         DiskRegion[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];

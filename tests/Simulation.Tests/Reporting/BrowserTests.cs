@@ -17,8 +17,8 @@ public sealed partial class BrowserTests
     public void A_run_of_50_000_events_is_shown_without_an_error()
     {
         string page = ReportPageTests.PageOf(ReportPageTests.Busy);
-        Dictionary<string, string> told = Show(page, expectsProblem: false);
-        Assert.True(int.Parse(told["rows"], CultureInfo.InvariantCulture) > 50_000, "this run is not busy any more: choose another seed");
+        Dictionary<string, string> reported = Show(page, expectsProblem: false);
+        Assert.True(int.Parse(reported["rows"], CultureInfo.InvariantCulture) > 50_000, "this run is not busy any more: choose another seed");
     }
 
     [BrowserFact]
@@ -38,12 +38,12 @@ public sealed partial class BrowserTests
             string picture = Path.Combine(folder, "page.png");
             File.WriteAllText(file, page);
             string shown = Browser.Show(file, "check", "--dump-dom", $"--screenshot={picture}");
-            Dictionary<string, string> told = Told().Matches(Root().Match(shown).Value).ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
-            Assert.True(told.GetValueOrDefault("errors") == "0", $"the page's script reports: {told.GetValueOrDefault("error", shown[..Math.Min(shown.Length, 500)])}");
-            Assert.Equal("yes", told.GetValueOrDefault("checked"));
+            Dictionary<string, string> reported = Told().Matches(Root().Match(shown).Value).ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
+            Assert.True(reported.GetValueOrDefault("errors") == "0", $"the page's script reports: {reported.GetValueOrDefault("error", shown[..Math.Min(shown.Length, 500)])}");
+            Assert.Equal("yes", reported.GetValueOrDefault("checked"));
             Assert.Equal(!expectsProblem, shown.Contains("<div id=\"reason\" hidden", StringComparison.Ordinal));
             AssertPicture(File.ReadAllBytes(picture));
-            return told;
+            return reported;
         }
         finally
         {

@@ -20,11 +20,11 @@ public sealed class SyncCheckerTests
     [InlineData("Write snapshot-new 0, Write hard-state 0, [Sync hard-state], finished", "shut down cleanly")]
     [InlineData("scrub, Write wal.log 0, [Sync wal.log], scrubbed", "has repaired")]
     [InlineData("Write snapshot-new 0, Write snapshot-new 100, [Sync snapshot-new], Write snapshot-new 200", "a portion has 150")]
-    public void A_missing_sync_is_detected_without_a_power_loss(string operations, string said)
+    public void A_missing_sync_is_detected_without_a_power_loss(string operations, string reported)
     {
         string[] steps = operations.Split(", ");
         Play(steps.Select(step => step.Trim('[', ']')));
-        Assert.Contains(said, Assert.Throws<ViolationException>(() => Play(steps.Where(step => step[0] != '['))).Message, StringComparison.Ordinal);
+        Assert.Contains(reported, Assert.Throws<ViolationException>(() => Play(steps.Where(step => step[0] != '['))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class SyncCheckerTests
     private static void Play(IEnumerable<string> steps)
     {
         var checker = new SyncChecker(Node, portionBytes: 150);
-        Dictionary<string, Action> told = new()
+        Dictionary<string, Action> reported = new()
         {
             ["step"] = checker.OnStep,
             ["started"] = checker.OnStarted,
@@ -57,7 +57,7 @@ public sealed class SyncCheckerTests
         foreach (string[] words in steps.Select(step => step.Split(' ')))
         {
             long offset = words.Length > 2 ? long.Parse(words[2], provider: null) : 0;
-            if (told.TryGetValue(words[0], out Action? tell)) tell();
+            if (reported.TryGetValue(words[0], out Action? report)) report();
             else checker.Before(new DiskOperation(Enum.Parse<DiskOperationKind>(words[0]), 0, words.ElementAtOrDefault(1) ?? "", offset, 100));
         }
     }

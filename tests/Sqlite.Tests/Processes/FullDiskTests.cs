@@ -32,7 +32,7 @@ public sealed class FullDiskTests : IDisposable
             await _shop.AssertAllRowsAsync();
         }
 
-        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Said));
+        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Output));
     }
 
     [SmallDiskFact]
@@ -71,11 +71,11 @@ public sealed class FullDiskTests : IDisposable
         await _shop[follower].SignalChildAsync("KILL");
         await _shop.PlaceAsync(300, other, NoteBytes);
         await _shop[follower].SignalAsync("CONT");
-        await Waiting.UntilAsync(() => Nodes.Any(node => _shop[node].Said.Contains("lacks disk space to prepare a snapshot", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => Nodes.Any(node => _shop[node].Output.Contains("lacks disk space to prepare a snapshot", StringComparison.Ordinal)));
 
         foreach (long order in _shop.Acknowledged.Keys.Where(order => order % 4 != 0)) await _shop.CancelAsync(order, other);
         await _shop.AssertAllRowsAsync();
-        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Said));
+        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Output));
     }
 
     [SmallDiskFact]
@@ -97,7 +97,7 @@ public sealed class FullDiskTests : IDisposable
         {
             backup.EnsureSuccessStatusCode();
             deletions = Task.WhenAll(_shop.Acknowledged.Keys.Order().Take(30).Select(order => _shop.CancelAsync(order, leader)).ToList());
-            await _shop[leader].UntilSaidAsync("The disk that holds the database");
+            await _shop[leader].UntilOutputContainsAsync("The disk that holds the database");
         }
 
         await deletions;
@@ -124,7 +124,7 @@ public sealed class FullDiskTests : IDisposable
         {
             using RealNode raise = RealNode.Run([RealNode.Executable, "machine", "raise", "shop", "--endpoints", _shop.EndpointOf(1)]);
             await raise.WaitForExitAsync();
-            return (halt = Regex.Match(_shop[1].Said, @"The disk that holds the database .*machine skip shop (\d+)")).Success;
+            return (halt = Regex.Match(_shop[1].Output, @"The disk that holds the database .*machine skip shop (\d+)")).Success;
         });
         await _shop.CommandLineAsync("put", "key", "value", "--endpoints", _shop.EndpointOf(2));
         await _shop.CommandLineAsync("machine", "skip", "shop", halt.Groups[1].Value, "--endpoints", _shop.EndpointOf(2));
@@ -138,7 +138,7 @@ public sealed class FullDiskTests : IDisposable
         int rejections = 0;
         await Waiting.UntilAsync(
             async () => (rejections = await _shop.TryPlaceAsync((caller % 3) + 1, NoteBytes) == HttpStatusCode.InsufficientStorage ? rejections + 1 : 0) == 100,
-            () => _shop[1].Said,
+            () => _shop[1].Output,
             3 * Waiting.Limit);
     }));
 }

@@ -87,7 +87,7 @@ public sealed class RecoveryTests : IDisposable
         // The Raft log has preallocated space, so the database is the first to run out.
         disk.Fill(_shop[3], leftBytes: 0);
         Task placing = _shop.PlaceAsync(20, at: 1, noteBytes: 16_000);
-        await _shop[3].UntilSaidAsync("The disk that holds the database");
+        await _shop[3].UntilOutputContainsAsync("The disk that holds the database");
         disk.FreeUpSpace(_shop[3]);
         await placing;
         await _shop.PlaceAsync(10, at: 3);
@@ -119,7 +119,7 @@ public sealed class RecoveryTests : IDisposable
         _shop.Founder = survivor;
         string[] recover = [Path.Combine(AppContext.BaseDirectory, "replicated-sqlite"), "--config", _shop.Configure(survivor), "dengine-recover", "--yes"];
         using (RealNode command = RealNode.Run(isLogCorrupted ? [.. recover, "--salvage"] : recover))
-            Assert.True(await command.WaitForExitAsync() == (isLogCorrupted ? 1 : 0), command.Said);
+            Assert.True(await command.WaitForExitAsync() == (isLogCorrupted ? 1 : 0), command.Output);
         foreach (int node in Nodes) _shop.Start(node);
         await _shop.PlaceAsync(10, at: survivor);
         await _shop.AssertAllRowsAsync();

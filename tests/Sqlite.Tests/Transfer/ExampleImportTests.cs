@@ -30,7 +30,7 @@ public sealed class ExampleImportTests : IDisposable
                 "--config", _shop.Configure(1), "--import", source,
             ]);
             Assert.Equal(1, await node.WaitForExitAsync());
-            await node.UntilSaidAsync("Nothing was imported, because the disk is full");
+            await node.UntilOutputContainsAsync("Nothing was imported, because the disk is full");
         }
     }
 }

@@ -153,20 +153,20 @@ public sealed class DirectoryIdentityTests
     /// <summary>An incarnation counts as reported once its startup has returned. A later incarnation must continue from it.</summary>
     private sealed class RestartScenario(int starts) : CrashScenario
     {
-        private DirectoryLife _told;
+        private DirectoryLife _reported;
 
         public override void Play(IDisk disk)
         {
-            for (uint i = 0; i < starts; i++) _told = Begin(disk, 7, 100 + i, hasLog: i > 0);
+            for (uint i = 0; i < starts; i++) _reported = Begin(disk, 7, 100 + i, hasLog: i > 0);
         }
 
         public override string Recover(SimulatedDisk disk)
         {
-            DirectoryLife found = Begin(disk, 8, 200, hasLog: !_told.Directory.IsNone);
-            if (_told.Directory.IsNone) return "born again";
-            Assert.Equal(_told.Directory, found.Directory);
-            Assert.True(new DirectoryStamp(found.Directory, found.Incarnation, HistoryId.None, found.Past).Continues(_told.Incarnation), $"{found.Incarnation} after {_told.Incarnation}");
-            Assert.NotEqual(_told.Incarnation, found.Incarnation);
+            DirectoryLife found = Begin(disk, 8, 200, hasLog: !_reported.Directory.IsNone);
+            if (_reported.Directory.IsNone) return "born again";
+            Assert.Equal(_reported.Directory, found.Directory);
+            Assert.True(new DirectoryStamp(found.Directory, found.Incarnation, HistoryId.None, found.Past).Continues(_reported.Incarnation), $"{found.Incarnation} after {_reported.Incarnation}");
+            Assert.NotEqual(_reported.Incarnation, found.Incarnation);
             return $"{found.Directory}";
         }
     }

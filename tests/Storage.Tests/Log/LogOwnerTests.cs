@@ -114,11 +114,11 @@ public sealed class LogOwnerTests
 
     private sealed class FirstStarts : CrashScenario
     {
-        private NodeIdentity _told;
+        private NodeIdentity _reported;
 
         public override void Play(IDisk disk)
         {
-            _told = Start(disk, generated: 1).Directory;
+            _reported = Start(disk, generated: 1).Directory;
             Start(disk, generated: 2);
             Start(disk, generated: 3, new HardState(5, new NodeId(3)));
         }
@@ -126,7 +126,7 @@ public sealed class LogOwnerTests
         public override string Recover(SimulatedDisk disk)
         {
             NodeIdentity found = Start(disk, generated: 4).Directory;
-            if (!_told.IsNone) Assert.Equal(_told, found);
+            if (!_reported.IsNone) Assert.Equal(_reported, found);
             return $"{found}";
         }
     }

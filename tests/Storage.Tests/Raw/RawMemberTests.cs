@@ -72,10 +72,10 @@ public sealed class RawMemberTests
             cluster.Add(1, 1);
         }
 
-        List<string> told = [];
-        using RawNode node = new(new RawNodeOptions { NodeId = 1, Voters = voters, OnEvent = told.Add }, disks[0], new Counter(), seed: 2, TimeSpan.Zero);
+        List<string> reported = [];
+        using RawNode node = new(new RawNodeOptions { NodeId = 1, Voters = voters, OnEvent = reported.Add }, disks[0], new Counter(), seed: 2, TimeSpan.Zero);
         Assert.Equal(contradicts, node.Warnings.Any(warning => warning.Contains("the disk of node 1 are [1, 2, 3]", StringComparison.Ordinal)));
-        Assert.Subset(told.ToHashSet(), node.Warnings.ToHashSet());
+        Assert.Subset(reported.ToHashSet(), node.Warnings.ToHashSet());
         for (int second = 0; second < 10; second++) node.Step(TimeSpan.FromSeconds(second));
         Assert.Null(node.LeaderId);
     }

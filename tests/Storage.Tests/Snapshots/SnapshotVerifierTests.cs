@@ -87,7 +87,7 @@ public sealed class SnapshotVerifierTests
     [InlineData(0, 8, 0)]
     [InlineData(2, 8, 2)]
     [InlineData(1, 4, -1)]
-    public void An_intact_end_marker_with_the_wrong_chunk_count_is_corruption(byte count, int length, long told)
+    public void An_intact_end_marker_with_the_wrong_chunk_count_is_corruption(byte count, int length, long reported)
     {
         var encoder = new SnapshotEncoder(new LogPosition(3, 17));
         var output = new ArrayBufferWriter<byte>();
@@ -95,7 +95,7 @@ public sealed class SnapshotVerifierTests
         encoder.Write(output, SnapshotSection.State, [1, 2, 3]);
         encoder.Write(output, SnapshotSection.End, [count, .. new byte[length - 1]]);
         SnapshotVerifier verifier = Check(output.WrittenSpan.ToArray(), 64);
-        Assert.Equal($"The snapshot's end marker specifies {told} chunks, but there are 1", Assert.Single(verifier.Damage));
+        Assert.Equal($"The snapshot's end marker specifies {reported} chunks, but there are 1", Assert.Single(verifier.Damage));
         Assert.False(verifier.IsWhole);
     }
 

@@ -53,10 +53,10 @@ public sealed class UndecidedSnapshotTests : IDisposable
     public void A_corrupted_own_snapshot_is_reported_and_is_set_aside_only_when_the_received_one_is_installed(bool isFoundBefore, bool isTaken)
     {
         _disk.FlipBit(SnapshotName.Of(_own.Last), 50, 1);
-        List<SnapshotId> told = isFoundBefore ? Scrub() : [];
+        List<SnapshotId> reported = isFoundBefore ? Scrub() : [];
         SnapshotId sent = Receive();
-        told.AddRange(Scrub());
-        Assert.Equal([_own], told);
+        reported.AddRange(Scrub());
+        Assert.Equal([_own], reported);
         Decide(sent, isTaken);
         Assert.Equal((!isTaken, isTaken), (_disk.Exists(SnapshotName.Of(_own.Last)), _disk.Exists(SnapshotName.Corrupted(_own.Last))));
     }
@@ -163,13 +163,13 @@ public sealed class UndecidedSnapshotTests : IDisposable
     /// <summary>Runs one scrub pass, and returns the snapshots that it reports to the node as corrupted.</summary>
     private List<SnapshotId> Scrub()
     {
-        List<SnapshotId> told = [];
+        List<SnapshotId> reported = [];
         for (ScrubStep step = _files.Scrub(300); !step.EndsPass; step = _files.Scrub(300))
         {
-            if (!step.DamagedSnapshot.IsNone) told.Add(step.DamagedSnapshot);
+            if (!step.DamagedSnapshot.IsNone) reported.Add(step.DamagedSnapshot);
         }
 
-        return told;
+        return reported;
     }
 
     private SnapshotResult? Do(SnapshotRequest request)

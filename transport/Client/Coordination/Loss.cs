@@ -55,7 +55,7 @@ internal sealed class Loss
     public void Announce()
     {
         List<Loss> announced = [];
-        Tell(announced);
+        Propagate(announced);
         foreach (Loss loss in announced) loss._ending.Cancel();
     }
 
@@ -85,7 +85,7 @@ internal sealed class Loss
         foreach (Loss dependent in dependents) dependent.WaitForTokens();
     }
 
-    private void Tell(List<Loss> announced)
+    private void Propagate(List<Loss> announced)
     {
         lock (_gate)
         {
@@ -93,7 +93,7 @@ internal sealed class Loss
             _hasHappened = true;
             announced.Add(this);
             if (_token is { } token) LostTokens.Cancel(token);
-            foreach (Loss dependent in _dependents) dependent.Tell(announced);
+            foreach (Loss dependent in _dependents) dependent.Propagate(announced);
         }
     }
 }

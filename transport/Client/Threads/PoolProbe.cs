@@ -54,7 +54,7 @@ internal sealed class PoolProbe : IDisposable
 
     private static void Look()
     {
-        PoolProbe[] told;
+        PoolProbe[] due;
         lock (Probes)
         {
             _interval = TimeSpan.MaxValue;
@@ -64,11 +64,11 @@ internal sealed class PoolProbe : IDisposable
             TimeSpan now = Clock.Now;
             (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _lookedAt));
             _lookedAt = now;
-            told = [.. Probes.Where(static probe => _waited >= probe._threshold && (probe._repeats || probe._lateItem != _item))];
+            due = [.. Probes.Where(static probe => _waited >= probe._threshold && (probe._repeats || probe._lateItem != _item))];
             LookWithin(Probes.Min(static probe => probe._threshold));
         }
 
-        foreach (PoolProbe probe in told)
+        foreach (PoolProbe probe in due)
         {
             probe._lateItem = _item;
             probe._onLate?.Invoke(_waited);

@@ -395,7 +395,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
-                SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
+                SupportsStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
                 KnowsCauses = serverHello.Version >= Handshake.CausesVersion,
                 KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
                 ResponsePool = _responsePool,
@@ -421,7 +421,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
-            var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options, _services.OnPeerHeard);
+            var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options, _services.OnPeerMessage);
             return await connection.RunAsync(received).ConfigureAwait(false);
         }
         finally
@@ -484,7 +484,7 @@ public sealed record TcpPortServices
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }
 
     /// <summary>Invoked for each frame from a peer that sends no receipts. It may be called on any thread.</summary>
-    internal Action<NodeId, MessageKind>? OnPeerHeard { get; init; }
+    internal Action<NodeId, MessageKind>? OnPeerMessage { get; init; }
 
     /// <summary>
     /// Gets the callback that takes over HTTP sockets, from which nothing has been read yet. It returns false to decline a socket. If it is null, HTTP is

@@ -41,12 +41,12 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
     private async Task<LeaderInfo> StartAsync(CancellationToken ct)
     {
         _members = [.. FreePorts().Select((port, i) => new ClusterMember { Id = (uint)i + 1, Address = $"127.0.0.1:{port}" })];
-        Say("1. Start", $"Three nodes start on {string.Join(", ", _members.Select(m => m.Address))}. Each has its own log on disk.");
+        PrintStep("1. Start", $"Three nodes start on {string.Join(", ", _members.Select(m => m.Address))}. Each has its own log on disk.");
         long start = Stopwatch.GetTimestamp();
         foreach (ClusterMember member in _members)
             await StartNodeAsync(member.Id, ct).ConfigureAwait(false);
         LeaderInfo leader = await _running[1].WaitReadyAsync(ct).ConfigureAwait(false);
-        Say("2. Elect",
+        PrintStep("2. Elect",
             $"The nodes hold an election. Node {leader.NodeId} wins a majority and becomes the leader (term {leader.Term}) after {Since(start)}.");
         return leader;
     }
@@ -57,12 +57,12 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         for (int i = 0; i < Writes; i++)
             _ = await engines[i % engines.Length].Client.PutAsync(Key(prefix, i), Value(prefix, i), ct).ConfigureAwait(false);
-        Say("   Write", $"{Writes} sequential writes take {Since(start)}. {why}.");
+        PrintStep("   Write", $"{Writes} sequential writes take {Since(start)}. {why}.");
     }
 
     private async Task<LeaderInfo> StopLeaderAsync(LeaderInfo leader, CancellationToken ct)
     {
-        Say("3. Stop the leader", $"Node {leader.NodeId} shuts down gracefully. It hands leadership to a node that has every acknowledged write.");
+        PrintStep("3. Stop the leader", $"Node {leader.NodeId} shuts down gracefully. It hands leadership to a node that has every acknowledged write.");
         _ = _running.Remove(leader.NodeId, out EmbeddedEngine? stopped);
         EmbeddedEngine other = _running.Values.First();
         long start = Stopwatch.GetTimestamp();
@@ -75,7 +75,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                 _ = await other.Client.PutAsync("failover", "done", ct).ConfigureAwait(false);
                 if (other.Leader is { } next && next.NodeId != leader.NodeId)
                 {
-                    Say("4. Fail over", $"Node {next.NodeId} is the new leader (term {next.Term}). A write succeeds {Since(start)} after the shutdown began.");
+                    PrintStep("4. Fail over", $"Node {next.NodeId} is the new leader (term {next.Term}). A write succeeds {Since(start)} after the shutdown began.");
                     await stopping.WaitAsync(ct).ConfigureAwait(false);
                     return next;
                 }
@@ -94,7 +94,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         await StartNodeAsync(node, ct).ConfigureAwait(false);
         _ = await _running[node].WaitReadyAsync(ct).ConfigureAwait(false);
-        Say("5. Restart", $"Node {node} restarts from its log and follows node {leader.NodeId}. It catches up in {Since(start)}.");
+        PrintStep("5. Restart", $"Node {node} restarts from its log and follows node {leader.NodeId}. It catches up in {Since(start)}.");
     }
 
     private async Task<bool> ReadBackAsync(uint node, CancellationToken ct)
@@ -109,7 +109,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
             }
         }
 
-        Say("6. Read back", wrong == 0
+        PrintStep("6. Read back", wrong == 0
             ? $"All {2 * Writes} keys are read through node {node}, which was down for half of the writes. Every value is correct."
             : $"{wrong} of {2 * Writes} acknowledged keys are missing or WRONG. This is a bug: please report it.");
         output.WriteLine();
@@ -133,7 +133,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         _running[id] = await EmbeddedEngine.StartAsync(options, cancellationToken: ct).ConfigureAwait(false);
     }
 
-    private void Say(string step, string text) => output.WriteLine($"{step,-19} {text}");
+    private void PrintStep(string step, string text) => output.WriteLine($"{step,-19} {text}");
 
     private static string Since(long start) => $"{Stopwatch.GetElapsedTime(start).TotalMilliseconds:0} ms";
 

@@ -36,7 +36,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     private long _knownHistoryBytes;
     private MemoryBudget? _budget = options.Memory;
     private MemoryBudget? _belowThirdLevel;
-    private (MemoryNotice Notice, TimeSpan At) _told;
+    private (MemoryNotice Notice, TimeSpan At) _lastNotice;
 
     /// <summary>The growth that the commands of earlier leaders may cause, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
@@ -155,16 +155,16 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     {
         for (int i = _voters.Count - 1; i >= 0; i--)
         {
-            if (now - _voters[i].HeardAt > NoticeInterval * MissedNoticesMax || !HasSay(_voters[i].Peer)) _voters.RemoveAt(i);
+            if (now - _voters[i].LastContactAt > NoticeInterval * MissedNoticesMax || !IsDataVoter(_voters[i].Peer)) _voters.RemoveAt(i);
         }
 
         if (options.Store.YieldsToBudget) _compactions.Tick(store()?.CompactCommands ?? 0, !raft.IsLeader && HasLongHistory, now);
         if (!raft.IsLeader || HaveAllPages() is not null) _knownHistoryBytes = store()?.Keys.HistoryBytes ?? 0;
         if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
         MemoryNotice notice = budget.ToNotice(raft.Term, isOutgrown);
-        if (_told.Notice == notice && now - _told.At < NoticeInterval) return;
+        if (_lastNotice.Notice == notice && now - _lastNotice.At < NoticeInterval) return;
         if (raft.Membership.Level < FeatureLevel.Third || !raft.IsMember || raft.IsWitness) return;
-        _told = (notice, now);
+        _lastNotice = (notice, now);
         sender.Send(raft.Leader, notice);
     }
 
@@ -172,7 +172,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     {
         if (!raft.IsLeader || notice.Term != raft.Term || !raft.Membership.IsMember(from)) return;
         _hasPages[from] = notice.HasPages;
-        if (!HasSay(from)) return;
+        if (!IsDataVoter(from)) return;
         _voters.RemoveAll(voter => voter.Peer == from);
         _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
@@ -265,7 +265,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         return haveAll;
     }
 
-    private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
+    private bool IsDataVoter(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
     /// <summary>
     /// Returns the history limit under a budget. History that an operator or a client has requested also gets the memory that the data leaves free, and gives
@@ -317,5 +317,5 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>
         budget.BytesOf(engine.Size) + (options.Snapshots.IsEnabled ? 0 : Math.Max(0, raft.Log.Bytes - budget.LogBytes));
 
-    private readonly record struct Voter(NodeId Peer, MemoryBudget Budget, bool IsOutgrown, TimeSpan HeardAt);
+    private readonly record struct Voter(NodeId Peer, MemoryBudget Budget, bool IsOutgrown, TimeSpan LastContactAt);
 }

@@ -40,8 +40,8 @@ public sealed class ContradictionTests
         n1.Receive(2, Contradiction(3, new LogPosition(2, 2)));
         Assert.Equal([RecoveryStep.Abandoned, RecoveryStep.Abandoned], n1.Take<RecoveryNotice>().Select(sent => sent.Message.Step));
         Assert.Equal((3, DirectoryStanding.Abandoned), (n1.Raft.Log.LastIndex, n1.Raft.Standing));
-        Assert.Empty(n1.Told<RecoveryEvent>());
-        Assert.Empty(n1.Told<MembershipEvent>());
+        Assert.Empty(n1.EventsOf<RecoveryEvent>());
+        Assert.Empty(n1.EventsOf<MembershipEvent>());
     }
 
     [Theory]
@@ -53,10 +53,10 @@ public sealed class ContradictionTests
     [InlineData(3, 2, 2, 1, 1, false)]
     [InlineData(1, 2, 1, 1, 1, false)]
     public void The_current_leader_abandons_a_node_if_its_log_differs_or_ends_before_a_committed_entry_of_an_earlier_term(
-        long term, uint from, long saidIn, long lastTerm, long lastIndex, bool isAbandoned)
+        long term, uint from, long reportedIn, long lastTerm, long lastIndex, bool isAbandoned)
     {
         ScriptedRaft n1 = Follower().Follow(term);
-        n1.Receive(from, Contradiction(saidIn, new LogPosition(lastTerm, lastIndex)));
+        n1.Receive(from, Contradiction(reportedIn, new LogPosition(lastTerm, lastIndex)));
         AssertAbandoned(n1, isAbandoned, Committed, new LogPosition(lastTerm, lastIndex));
     }
 
@@ -67,7 +67,7 @@ public sealed class ContradictionTests
         n1.Append(3, Committed, 0);
         n1.Receive(2, Contradiction(3, new LogPosition(1, 1)));
         Assert.False(n1.Raft.IsAbandoned);
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 1, 2)], n1.Told<RefusedWord>());
+        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 1, 2)], n1.EventsOf<RefusedWord>());
     }
 
     [Theory]
@@ -127,7 +127,7 @@ public sealed class ContradictionTests
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), Noop(1, 2));
         n1.Append(3, new LogPosition(previousTerm, previousIndex), 0, [.. terms.Select((term, i) => Noop(term, previousIndex + 1 + i))]);
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 2, 2)], n1.Told<RefusedWord>());
+        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 2, 2)], n1.EventsOf<RefusedWord>());
         Assert.Equal(new LogPosition(1, 2), n1.Raft.Log.Last);
         Assert.Empty(n1.Take<AppendRejected>());
     }
@@ -137,7 +137,7 @@ public sealed class ContradictionTests
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), Naming(1, 2, "1 2"), Noop(1, 3) with { Kind = EntryKind.Membership });
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.UnreadableMembers, 3, 0)], n1.Told<RefusedWord>());
+        Assert.Equal([new RefusedWord(N2, ImpossibleWord.UnreadableMembers, 3, 0)], n1.EventsOf<RefusedWord>());
         Assert.Equal(0, n1.Raft.Log.LastIndex);
     }
 
@@ -150,7 +150,7 @@ public sealed class ContradictionTests
         n1.Receive(2, new AppendAccepted(2, new LogPosition(2, 2), round, 0, DirectoryOf(2)));
         n1.Receive(2, new AppendRejected(2, 1, default, round, DirectoryOf(2)));
         RefusedWord[] rejected = [new(N2, ImpossibleWord.UnstartedRound, round + 1, round), new(N2, ImpossibleWord.UnmadeEntry, 2, 1)];
-        Assert.Equal(rejected, n1.Told<RefusedWord>());
+        Assert.Equal(rejected, n1.EventsOf<RefusedWord>());
         Assert.Equal((round, 1), (n1.Raft.ProgressOf(N2)!.ConfirmedRound, n1.Raft.ProgressOf(N2)!.CountedMatch));
     }
 
@@ -164,7 +164,7 @@ public sealed class ContradictionTests
     private static void AssertAbandoned(ScriptedRaft n1, bool isAbandoned, LogPosition held, LogPosition instead)
     {
         Assert.Equal(isAbandoned, n1.Raft.IsAbandoned);
-        Assert.Equal(isAbandoned ? [new RecoveryEvent(RecoveryStage.Abandoned, RecoveryReason.None, held, instead)] : [], n1.Told<RecoveryEvent>());
+        Assert.Equal(isAbandoned ? [new RecoveryEvent(RecoveryStage.Abandoned, RecoveryReason.None, held, instead)] : [], n1.EventsOf<RecoveryEvent>());
         (NodeId, RecoveryStep, LogPosition)[] notices = isAbandoned ? [(N2, RecoveryStep.Abandoned, Committed)] : [];
         Assert.Equal(notices, n1.Take<RecoveryNotice>().Select(sent => (sent.To, sent.Message.Step, sent.Message.Last)));
     }

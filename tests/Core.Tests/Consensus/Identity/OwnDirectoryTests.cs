@@ -65,8 +65,8 @@ public sealed class OwnDirectoryTests
         n1.Append(2, default, commitIndex, Naming(2, 1, members));
         Assert.Equal(standing, n1.Raft.Standing);
         Assert.Equal((standing == DirectoryStanding.Member, standing == DirectoryStanding.Replaced), (n1.Raft.IsMember, n1.Raft.IsReplaced));
-        string[] told = standing == DirectoryStanding.Member ? [] : [standing.ToString()];
-        Assert.Equal(told, Stages(n1).Where(stage => stage != MembershipStage.InEffect).Select(stage => stage.ToString()));
+        string[] reported = standing == DirectoryStanding.Member ? [] : [standing.ToString()];
+        Assert.Equal(reported, Stages(n1).Where(stage => stage != MembershipStage.InEffect).Select(stage => stage.ToString()));
     }
 
     [Fact]
@@ -98,25 +98,25 @@ public sealed class OwnDirectoryTests
     public void Unlisted_nodes_count_as_another_cluster_only_for_a_node_that_is_listed_alone_and_was_not_restored(string listed, ulong backup, bool counts)
     {
         var cluster = new OtherCluster(Parse(listed));
-        cluster.OnHeard(N2, Foreign, Formed with { Backup = backup });
-        Assert.Equal(counts, cluster.OnHeard(N3, Foreign, Formed with { Backup = backup }));
+        cluster.OnHistoryReceived(N2, Foreign, Formed with { Backup = backup });
+        Assert.Equal(counts, cluster.OnHistoryReceived(N3, Foreign, Formed with { Backup = backup }));
     }
 
     [Fact]
     public void Restored_nodes_that_have_not_formed_a_cluster_do_not_count_as_another_cluster()
     {
         var cluster = new OtherCluster(Parse("1 2 3"));
-        cluster.OnHeard(N2, new HistoryId(5, 0, 0), Formed);
-        Assert.False(cluster.OnHeard(N3, new HistoryId(5, 0, 0), Formed));
+        cluster.OnHistoryReceived(N2, new HistoryId(5, 0, 0), Formed);
+        Assert.False(cluster.OnHistoryReceived(N3, new HistoryId(5, 0, 0), Formed));
     }
 
     [Fact]
     public void The_latest_report_of_a_node_determines_which_cluster_it_belongs_to()
     {
         var cluster = new OtherCluster(Parse("1 2 3"));
-        cluster.OnHeard(N2, Foreign, Formed);
-        Assert.True(cluster.OnHeard(N3, Foreign, Formed));
-        Assert.True(cluster.OnHeard(N3, Foreign with { Root = 9 }, Formed));
+        cluster.OnHistoryReceived(N2, Foreign, Formed);
+        Assert.True(cluster.OnHistoryReceived(N3, Foreign, Formed));
+        Assert.True(cluster.OnHistoryReceived(N3, Foreign with { Root = 9 }, Formed));
         Assert.False(cluster.IsMajority);
     }
 
@@ -130,7 +130,7 @@ public sealed class OwnDirectoryTests
         var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);
         n1.Raft.OnIdentityNotice(N2, new IdentityNotice(1, new NodeIdentity(known), default, new LogPosition(1, at)), n1.Now);
         Assert.Equal(standing, n1.Raft.Standing);
-        Assert.Equal(standing == DirectoryStanding.Member ? [] : [known], n1.Told<MembershipEvent>().Select(told => told.Known.Value));
+        Assert.Equal(standing == DirectoryStanding.Member ? [] : [known], n1.EventsOf<MembershipEvent>().Select(reported => reported.Known.Value));
         Assert.Equal(standing == DirectoryStanding.Member, n1.Campaigns());
     }
 
@@ -175,7 +175,7 @@ public sealed class OwnDirectoryTests
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
         Assert.Equal((Role.Follower, DirectoryStanding.OlderImage, null), (n1.Raft.Role, n1.Raft.Standing, n1.Raft.Effects.Persist.Recovery));
-        Assert.Equal([new MembershipEvent(MembershipStage.OlderImage, n1.Raft.Membership, 0, DirectoryOf(1))], n1.Told<MembershipEvent>());
+        Assert.Equal([new MembershipEvent(MembershipStage.OlderImage, n1.Raft.Membership, 0, DirectoryOf(1))], n1.EventsOf<MembershipEvent>());
         n1.Raft.OnIdentityNotice(N3, notice, n1.Now);
         Assert.Equal(RecoveryReason.Superseded, n1.Raft.Effects.Persist.Recovery);
     }
@@ -226,11 +226,11 @@ public sealed class OwnDirectoryTests
     [InlineData("new 1 2 3", 10_000, true)]
     [InlineData("new 1", 10_000, false)]
     [InlineData("1 2 3", 10_000, false)]
-    public void A_cluster_that_is_still_forming_after_five_election_timeouts_is_reported_once(string members, int sinceStartMs, bool isTold)
+    public void A_cluster_that_is_still_forming_after_five_election_timeouts_is_reported_once(string members, int sinceStartMs, bool isReported)
     {
         var n1 = new ScriptedRaft(members);
         n1.Tick(Ms(sinceStartMs) - ScriptedRaft.Options.ElectionTimeoutMin);
-        Assert.Equal(isTold, Stages(n1).Contains(MembershipStage.Forming));
+        Assert.Equal(isReported, Stages(n1).Contains(MembershipStage.Forming));
         n1.Tick(ScriptedRaft.Options.ElectionTimeoutMax);
         Assert.Equal(sinceStartMs < 10_000, Stages(n1).Contains(MembershipStage.Forming));
     }
@@ -258,5 +258,5 @@ public sealed class OwnDirectoryTests
         Assert.Throws<InvariantViolationException>(give);
     }
 
-    private static MembershipStage[] Stages(ScriptedRaft n1) => [.. n1.Told<MembershipEvent>().Select(told => told.Stage)];
+    private static MembershipStage[] Stages(ScriptedRaft n1) => [.. n1.EventsOf<MembershipEvent>().Select(reported => reported.Stage)];
 }

@@ -29,7 +29,7 @@ public sealed class PeerDirectoryTests
         Assert.Equal(isAdmitted, n1.Admits(2, Wiped, kind));
         n1.Pump();
         Assert.Equal(isAdmitted ? 0 : 1, n1.Take<IdentityNotice>().Count);
-        Assert.Equal(leads && !isAdmitted ? 1 : 0, n1.Told<MembershipEvent>().Count);
+        Assert.Equal(leads && !isAdmitted ? 1 : 0, n1.EventsOf<MembershipEvent>().Count);
     }
 
     [Fact]
@@ -38,11 +38,11 @@ public sealed class PeerDirectoryTests
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Beat();
         n1.Stamps[2] = Wiped;
-        n1.Hear(2);
-        n1.Hear(2);
+        n1.ReceiveFrom(2);
+        n1.ReceiveFrom(2);
         PeerProgress peer = n1.Raft.ProgressOf(N2)!;
         Assert.Equal((true, 0, 2, n1.Raft.Round), (peer.IsReplaced, peer.Match, peer.Next, peer.ReplacedInRound));
-        Assert.Equal([new MembershipEvent(MembershipStage.PeerReplaced, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.Told<MembershipEvent>());
+        Assert.Equal([new MembershipEvent(MembershipStage.PeerReplaced, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.EventsOf<MembershipEvent>());
         var notice = new IdentityNotice(2, DirectoryOf(2), Incarnation.None, new LogPosition(2, 1));
         Assert.Equal([(N2, notice), (N2, notice)], n1.Take<IdentityNotice>());
         Assert.Equal(DirectoryStanding.Replaced, n1.Raft.StandingOf(peer, n1.Now));
@@ -54,7 +54,7 @@ public sealed class PeerDirectoryTests
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Beat();
         n1.Admits(2, Wiped, MessageKind.HeartbeatResponse);
-        n1.Hear(2);
+        n1.ReceiveFrom(2);
         Assert.False(n1.Raft.ProgressOf(N2)!.Counts);
         n1.Beat(2);
         Assert.True(n1.Raft.ProgressOf(N2)!.Counts);
@@ -72,7 +72,7 @@ public sealed class PeerDirectoryTests
         Assert.Equal((DirectoryOf(4), 1, false), (peer.Identity, peer.Match, peer.IsReplaced));
         n1.Stamps[4] = Wiped;
         long round = n1.Raft.Round;
-        n1.Hear(4);
+        n1.ReceiveFrom(4);
         n1.Beat(4);
         Assert.Equal((DirectoryOf(4), 0, 2, true, round), (peer.Identity, peer.Match, peer.Next, peer.IsReplaced, peer.ReplacedInRound));
     }
@@ -111,7 +111,7 @@ public sealed class PeerDirectoryTests
         n1.Admits(4, StampOf(4), MessageKind.HeartbeatResponse);
         Assert.Equal(1, peer.Next);
         n1.Acknowledge(4);
-        n1.Hear(4);
+        n1.ReceiveFrom(4);
         Assert.Equal(1, peer.Match);
         Assert.True(n1.Admits(4, StampOf(4, incarnation: 3), MessageKind.HeartbeatResponse));
         Assert.Equal((0, 2, ReplicationState.Probe), (peer.Match, peer.Next, peer.State));
@@ -173,11 +173,11 @@ public sealed class PeerDirectoryTests
         TimeSpan since = n1.Now;
         n1.Admits(2, StampOf(2), MessageKind.PreVoteRequest);
         n1.Admits(2, Fork, MessageKind.PreVoteRequest);
-        Assert.Empty(n1.Told<MembershipEvent>());
+        Assert.Empty(n1.EventsOf<MembershipEvent>());
         Assert.Equal((DirectoryStanding.Member, -1), (n1.Raft.StandingOf(peer, since), peer.ForkedInRound));
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
         n1.Admits(2, Fork, MessageKind.PreVoteRequest);
-        Assert.Equal([new MembershipEvent(MembershipStage.PeerOlderImage, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.Told<MembershipEvent>());
+        Assert.Equal([new MembershipEvent(MembershipStage.PeerOlderImage, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.EventsOf<MembershipEvent>());
         Assert.Equal(DirectoryStanding.OlderImage, n1.Raft.StandingOf(peer, since));
     }
 
@@ -187,7 +187,7 @@ public sealed class PeerDirectoryTests
     public void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStanding standing)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
-        n1.HearOfRecovery(2, reason);
+        n1.ReceiveRecoveryNotice(2, reason);
         Assert.Equal(standing, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now));
     }
 

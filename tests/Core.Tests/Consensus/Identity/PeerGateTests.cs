@@ -40,12 +40,12 @@ public sealed class PeerGateTests
     [InlineData(false, 0, 0, true, true)]
     [InlineData(false, 0, 2, false, false)]
     public void A_new_incarnation_is_accepted_if_it_responds_at_the_address_or_nothing_does_and_the_previous_one_is_silent(
-        bool wasHeard, int silentMs, uint responding, bool hasLeader, bool isBelieved)
+        bool hadContact, int silentMs, uint responding, bool hasLeader, bool isBelieved)
     {
-        if (wasHeard) Check(StampOf(2), at: 5000);
+        if (hadContact) Check(StampOf(2), at: 5000);
         SenderCheckResult result = Check(StampOf(2, incarnation: 3), 5000 + silentMs, responding, hasLeader);
         Assert.Equal(isBelieved ? SenderCheckResult.Admitted : SenderCheckResult.PreviousIncarnationRunning, result);
-        Assert.Equal(IncarnationOf(isBelieved ? 3u : wasHeard ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
+        Assert.Equal(IncarnationOf(isBelieved ? 3u : hadContact ? 2u : 0u), _gate.IncarnationOf(N2, DirectoryOf(2)));
     }
 
     [Fact]

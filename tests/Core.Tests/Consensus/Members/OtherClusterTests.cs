@@ -20,7 +20,7 @@ public sealed class OtherClusterTests
     public void Another_cluster_needs_a_majority_of_the_listed_nodes(uint listed, uint[] others, bool isMajority)
     {
         OtherCluster cluster = Listing(listed);
-        foreach (uint node in others) cluster.OnHeard(new NodeId(node), Other, Own);
+        foreach (uint node in others) cluster.OnHistoryReceived(new NodeId(node), Other, Own);
         Assert.Equal(isMajority, cluster.IsMajority);
     }
 
@@ -28,7 +28,7 @@ public sealed class OtherClusterTests
     public void One_node_is_not_a_majority_however_often_and_whatever_it_reports()
     {
         OtherCluster cluster = Listing(3);
-        foreach (HistoryId said in (HistoryId[])[Other, Third, Other, Other]) Assert.False(cluster.OnHeard(new NodeId(2), said, Own));
+        foreach (HistoryId reported in (HistoryId[])[Other, Third, Other, Other]) Assert.False(cluster.OnHistoryReceived(new NodeId(2), reported, Own));
         Assert.False(cluster.IsMajority);
     }
 
@@ -36,23 +36,23 @@ public sealed class OtherClusterTests
     public void Two_nodes_of_different_lineages_are_not_a_cluster()
     {
         OtherCluster cluster = Listing(3);
-        cluster.OnHeard(new NodeId(2), Other, Own);
-        Assert.False(cluster.OnHeard(new NodeId(3), Third, Own));
-        Assert.True(cluster.OnHeard(new NodeId(3), Other with { Branch = 9 }, Own));
+        cluster.OnHistoryReceived(new NodeId(2), Other, Own);
+        Assert.False(cluster.OnHistoryReceived(new NodeId(3), Third, Own));
+        Assert.True(cluster.OnHistoryReceived(new NodeId(3), Other with { Branch = 9 }, Own));
     }
 
     public static TheoryData<HistoryId> Harmless => [HistoryId.None, Own, Own with { Branch = 9 }, new HistoryId(7, 0, 0)];
 
     [Theory]
     [MemberData(nameof(Harmless))]
-    public void A_node_that_is_empty_restored_or_of_this_lineage_no_longer_counts(HistoryId said)
+    public void A_node_that_is_empty_restored_or_of_this_lineage_no_longer_counts(HistoryId reported)
     {
         OtherCluster cluster = Listing(3);
-        Assert.False(cluster.OnHeard(new NodeId(2), said, Own));
-        Assert.False(cluster.OnHeard(new NodeId(2), Other, Own));
-        Assert.True(cluster.OnHeard(new NodeId(3), Other, Own));
-        Assert.False(cluster.OnHeard(new NodeId(3), Other, Own));
-        Assert.True(cluster.OnHeard(new NodeId(2), said, Own));
+        Assert.False(cluster.OnHistoryReceived(new NodeId(2), reported, Own));
+        Assert.False(cluster.OnHistoryReceived(new NodeId(2), Other, Own));
+        Assert.True(cluster.OnHistoryReceived(new NodeId(3), Other, Own));
+        Assert.False(cluster.OnHistoryReceived(new NodeId(3), Other, Own));
+        Assert.True(cluster.OnHistoryReceived(new NodeId(2), reported, Own));
         Assert.False(cluster.IsMajority);
     }
 

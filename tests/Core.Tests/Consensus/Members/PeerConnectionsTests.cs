@@ -50,9 +50,9 @@ public sealed class PeerConnectionsTests
         Assert.Equal((true, ""), Add("of another peer", new DirectoryStamp(Directory, Fifth, default), new NodeId(3)));
     }
 
-    private (bool IsOnly, string Over) Add(string connection, in DirectoryStamp said, NodeId? peer = null)
+    private (bool IsOnly, string Over) Add(string connection, in DirectoryStamp stamp, NodeId? peer = null)
     {
         List<string> over = [];
-        return (_connections.Add(peer ?? Peer, said, connection, over), string.Join(' ', over));
+        return (_connections.Add(peer ?? Peer, stamp, connection, over), string.Join(' ', over));
     }
 }

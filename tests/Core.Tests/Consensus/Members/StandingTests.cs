@@ -39,7 +39,7 @@ public sealed class StandingTests
         var cluster = new Cluster(3, isForming: true);
         RaftNode leader = cluster.Elect(1).Raft;
         cluster[2].Restart();
-        PeerProgress peer = Hear(cluster, 2);
+        PeerProgress peer = ReceiveFrom(cluster, 2);
         Assert.Equal((ReplicationState.Probe, 0L, leader.Log.LastIndex + 1), (peer.State, peer.Match, peer.Next));
     }
 
@@ -51,7 +51,7 @@ public sealed class StandingTests
         cluster.Elect(1).Propose(1);
         long next = cluster[1].Raft.Peers[2].Next;
         Assert.True(next <= cluster[1].Raft.Log.LastIndex);
-        Assert.Equal(next, Hear(cluster, 4).Next);
+        Assert.Equal(next, ReceiveFrom(cluster, 4).Next);
     }
 
     [Fact]
@@ -59,12 +59,12 @@ public sealed class StandingTests
     {
         var gate = new PeerGate(TimeSpan.FromSeconds(1));
         var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None);
-        DirectoryStamp said = own with { Directory = new NodeIdentity(2) };
-        var member = new Member(N2, MembershipRole.Voter, said.Directory);
-        foreach (DirectoryStamp stamp in (DirectoryStamp[])[said, default])
-            Assert.Equal(SenderCheckResult.Admitted, gate.CheckSender(N2, stamp, own, member, isResponse: true, said.Incarnation, hasLeader: false, TimeSpan.Zero));
+        DirectoryStamp reported = own with { Directory = new NodeIdentity(2) };
+        var member = new Member(N2, MembershipRole.Voter, reported.Directory);
+        foreach (DirectoryStamp stamp in (DirectoryStamp[])[reported, default])
+            Assert.Equal(SenderCheckResult.Admitted, gate.CheckSender(N2, stamp, own, member, isResponse: true, reported.Incarnation, hasLeader: false, TimeSpan.Zero));
 
-        Assert.Equal(said, gate.StampOf(N2));
+        Assert.Equal(reported, gate.StampOf(N2));
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class StandingTests
     }
 
     /// <summary>Has n1, the leader, admit a frame from a peer without processing its message.</summary>
-    private static PeerProgress Hear(Cluster cluster, uint from)
+    private static PeerProgress ReceiveFrom(Cluster cluster, uint from)
     {
         RaftNode peer = cluster[from].Raft;
         Assert.True(cluster[1].Raft.Admits(peer.Id, peer.Stamp, peer.Incarnation, MessageKind.HeartbeatResponse, cluster.Now));

@@ -65,10 +65,10 @@ public sealed class CopiedDirectoryTests
     public void A_copy_of_a_follower_takes_no_majority_away_when_the_leader_dies()
     {
         StartWithLeader();
-        CopySpeaks(of: 2, to: 3);
+        SendFromCopy(of: 2, to: 3);
         _cluster.Cut(1);
         _cluster.Pass(_cluster.Options.ElectionTimeoutMin);
-        CopySpeaks(of: 2, to: 3);
+        SendFromCopy(of: 2, to: 3);
         ExpectLeaderOf(2, 3);
     }
 
@@ -77,7 +77,7 @@ public sealed class CopiedDirectoryTests
     {
         StartWithLeader();
         Restart(3);
-        CopySpeaks(of: 2, to: 3);
+        SendFromCopy(of: 2, to: 3);
         Beat(3);
         _cluster.Cut(1);
         ExpectLeaderOf(2, 3);
@@ -88,8 +88,8 @@ public sealed class CopiedDirectoryTests
     {
         StartWithLeader();
         Restart(3);
-        CopySpeaks(of: 1, to: 3);
-        CopySpeaks(of: 2, to: 3);
+        SendFromCopy(of: 1, to: 3);
+        SendFromCopy(of: 2, to: 3);
         Beat(10);
         ExpectLeaderOf(1, 2, 3);
     }
@@ -126,7 +126,7 @@ public sealed class CopiedDirectoryTests
         }
     }
 
-    private void CopySpeaks(uint of, uint to)
+    private void SendFromCopy(uint of, uint to)
     {
         _cluster.Deliver(of, NextIncarnationOf(of), to, new PreVoteRequest(_cluster[of].Raft.Term + 1, _cluster[of].Raft.Log.Last));
         _cluster.Mail.RemoveAll(letter => letter.To == of && letter.From == to);

@@ -18,11 +18,11 @@ public sealed class LeaderTroubleTests
     {
         _n1.Propose();
         Beat(50);
-        CommitsStalled stalled = Assert.Single(_n1.Told<CommitsStalled>());
+        CommitsStalled stalled = Assert.Single(_n1.EventsOf<CommitsStalled>());
         Assert.Equal(_n1.Raft.Log.LastIndex, stalled.Index);
         Assert.Equal([N2, N3], stalled.Lacking);
         Beat(15);
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.NoCommit, NodeId.None)], _n1.Told<LeaderGivesWay>());
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.NoCommit, NodeId.None)], _n1.EventsOf<LeaderGivesWay>());
         Assert.Equal([false, false, true], [_n1.Campaigns(), _n1.Campaigns(), _n1.Campaigns()]);
     }
 
@@ -48,7 +48,7 @@ public sealed class LeaderTroubleTests
         Beat(50);
         _n1.Acknowledge(2);
         Beat(100);
-        Assert.Single(_n1.Told<CommitsResumed>());
+        Assert.Single(_n1.EventsOf<CommitsResumed>());
         Assert.True(_n1.Raft.IsLeader);
     }
 
@@ -93,7 +93,7 @@ public sealed class LeaderTroubleTests
             _n1.AcknowledgeUpTo(3, index);
         }
 
-        Assert.Empty(_n1.Told<CommitsStalled>());
+        Assert.Empty(_n1.EventsOf<CommitsStalled>());
         Assert.True(_n1.Raft.IsLeader);
     }
 
@@ -128,7 +128,7 @@ public sealed class LeaderTroubleTests
         _n1.Propose();
         _n1.Acknowledge(2);
         Beat(25);
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.Told<LeaderGivesWay>());
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class LeaderTroubleTests
         Write(node, () => node.Follow(term: 3), () => node.Pass(TimeSpan.FromSeconds(3)));
         node.Lead();
         for (int i = 0; i < 40; i++) Write(node, () => ProposeAndCommit(node), () => Beat(node, 60));
-        Assert.Empty(node.Told<LeaderGivesWay>());
+        Assert.Empty(node.EventsOf<LeaderGivesWay>());
 
         Write(node, () => ProposeAndCommit(node), () => Beat(node, 250));
         Assert.False(node.Raft.IsLeader);
@@ -156,7 +156,7 @@ public sealed class LeaderTroubleTests
         }
 
         Write(_n1, () => ProposeAndCommit(_n1), () => Beat(25));
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.Told<LeaderGivesWay>());
+        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
     }
 
     private static void ProposeAndCommit(ScriptedRaft node)

@@ -68,14 +68,14 @@ public sealed class MembershipTests
         Assert.Equal(new NodeId(4), leader.TransferTarget);
     }
 
-    /// <summary>Creates n2 with the initial membership <paramref name="told"/>, and a log of the other memberships and one more entry.</summary>
-    private static RaftNode Restarted(Membership told, params ReadOnlySpan<Membership> logged)
+    /// <summary>Creates n2 with the initial membership <paramref name="initial"/>, and a log of the other memberships and one more entry.</summary>
+    private static RaftNode Restarted(Membership initial, params ReadOnlySpan<Membership> logged)
     {
         var log = new RaftLog();
         foreach (Membership membership in logged)
             log.Append(new Entry(new LogPosition(1, log.LastIndex + 1), EntryKind.Membership, MembershipFormat.Write(membership)));
         log.Append(new Entry(new LogPosition(1, log.LastIndex + 1), EntryKind.Noop, ReadOnlyMemory<byte>.Empty));
         return new RaftNode(
-            N2, told, new RaftOptions(), new HardState(1, NodeId.None), log, DeterministicRandom.For(1, 1), TimeSpan.FromSeconds(100));
+            N2, initial, new RaftOptions(), new HardState(1, NodeId.None), log, DeterministicRandom.For(1, 1), TimeSpan.FromSeconds(100));
     }
 }

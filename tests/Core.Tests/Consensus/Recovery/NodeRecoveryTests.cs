@@ -78,8 +78,8 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2", 6, "", "The snapshot of entries up to 5, which the log depends on, is missing")]
     public void All_corruption_and_all_repairs_are_reported(string snapshots, long droppedBefore, string ofLog, string expected)
     {
-        LogRecovery told = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
-        Assert.Equal((expected, 3), (told.Damage, told.Repairs));
+        LogRecovery reported = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
+        Assert.Equal((expected, 3), (reported.Damage, reported.Repairs));
     }
 
     [Theory]
@@ -90,11 +90,11 @@ public sealed class NodeRecoveryTests
     [InlineData("1:3", "", "1:4", true, false, "1:4")]
     [InlineData("1:3", "", "1:2, 1:5", true, true, "1:2, 1:5")]
     public void A_gap_may_be_filled_only_if_it_follows_the_log_and_nothing_else_is_lost(
-        string snapshots, string log, string pieces, bool saysLog, bool mayBeFilled, string kept)
+        string snapshots, string log, string pieces, bool reportsLog, bool mayBeFilled, string kept)
     {
-        LogRecovery found = Sound with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = saysLog };
-        LogRecovery told = Read(snapshots, Entries(log), found).Storage;
-        Assert.Equal((mayBeFilled, kept), (told.MayBeFilled, string.Join(", ", told.Pieces!.Select(Text))));
+        LogRecovery found = Sound with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = reportsLog };
+        LogRecovery reported = Read(snapshots, Entries(log), found).Storage;
+        Assert.Equal((mayBeFilled, kept), (reported.MayBeFilled, string.Join(", ", reported.Pieces!.Select(Text))));
     }
 
     [Theory]

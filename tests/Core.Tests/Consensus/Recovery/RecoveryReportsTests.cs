@@ -99,10 +99,10 @@ public sealed class RecoveryReportsTests
         var members = new Membership(new NodeId(1), new NodeId(2));
         var reports = new RecoveryReports();
         reports.BeginRequest();
-        reports.Add(new NodeId(1), 1, Said(new LogPosition(4, 201), RecoveryReason.UnsyncedLost));
-        reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
+        reports.Add(new NodeId(1), 1, NoticeOf(new LogPosition(4, 201), RecoveryReason.UnsyncedLost));
+        reports.Add(new NodeId(2), 1, NoticeOf(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
         reports.BeginRequest();
-        reports.Add(new NodeId(2), 2, Said(LogPosition.Origin, RecoveryReason.Damaged));
+        reports.Add(new NodeId(2), 2, NoticeOf(LogPosition.Origin, RecoveryReason.Damaged));
         Assert.Equal(new LogPosition(5, 214), reports.LongestOfVoters(members));
         reports.GiveUp();
         Assert.Equal(new LogPosition(4, 201), reports.LongestOfVoters(members));
@@ -114,8 +114,8 @@ public sealed class RecoveryReportsTests
     {
         var reports = new RecoveryReports();
         reports.BeginRequest();
-        reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
-        reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 210), RecoveryReason.UnsyncedLost));
+        reports.Add(new NodeId(2), 1, NoticeOf(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
+        reports.Add(new NodeId(2), 1, NoticeOf(new LogPosition(5, 210), RecoveryReason.UnsyncedLost));
         Assert.Equal(new LogPosition(5, 210), reports.LongestOfVoters(new Membership(new NodeId(1), new NodeId(2))));
     }
 
@@ -125,7 +125,7 @@ public sealed class RecoveryReportsTests
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
-        _reports.Add(new NodeId(3), _reports.RequestNumber + 1, Said(new LogPosition(1, 2), RecoveryReason.UnsyncedLost));
+        _reports.Add(new NodeId(3), _reports.RequestNumber + 1, NoticeOf(new LogPosition(1, 2), RecoveryReason.UnsyncedLost));
         Assert.False(_reports.IsComplete(Three));
         Add(3, RecoveryReason.None, lastIndex: 9);
         Assert.True(_reports.IsComplete(Three));
@@ -137,7 +137,7 @@ public sealed class RecoveryReportsTests
     {
         _reports.BeginRequest();
         Add(2, RecoveryReason.None, lastIndex: 9);
-        _reports.Add(new NodeId(2), 1, Said(new LogPosition(1, 2), RecoveryReason.None));
+        _reports.Add(new NodeId(2), 1, NoticeOf(new LogPosition(1, 2), RecoveryReason.None));
         Assert.Equal(9, _reports.LongestOfVoters(Three).Index);
     }
 
@@ -166,7 +166,7 @@ public sealed class RecoveryReportsTests
     public void A_voter_with_a_loss_a_leader_or_an_entry_does_not_prove_that_nothing_was_committed(long last, RecoveryReason reason, bool knowsLeader)
     {
         HoldsNothing(2);
-        _reports.Add(new NodeId(3), _reports.RequestNumber, Said(new LogPosition(last, last), reason, knowsLeader));
+        _reports.Add(new NodeId(3), _reports.RequestNumber, NoticeOf(new LogPosition(last, last), reason, knowsLeader));
         Assert.False(_reports.IsNothingCommitted(Three));
     }
 
@@ -195,11 +195,11 @@ public sealed class RecoveryReportsTests
         Assert.Equal(missed, _reports.FindMissingBeyond(new LogPosition(1, 5), Three));
     }
 
-    private void HoldsNothing(uint node) => _reports.Add(new NodeId(node), _reports.RequestNumber, Said(LogPosition.Origin, RecoveryReason.None));
+    private void HoldsNothing(uint node) => _reports.Add(new NodeId(node), _reports.RequestNumber, NoticeOf(LogPosition.Origin, RecoveryReason.None));
 
     private void Add(uint node, RecoveryReason reason, bool knowsLeader = false, long lastIndex = 5, bool mayLead = true) =>
-        _reports.Add(new NodeId(node), _reports.RequestNumber, Said(new LogPosition(1, lastIndex), reason, knowsLeader, mayLead));
+        _reports.Add(new NodeId(node), _reports.RequestNumber, NoticeOf(new LogPosition(1, lastIndex), reason, knowsLeader, mayLead));
 
-    private static RecoveryNotice Said(LogPosition last, RecoveryReason reason, bool knowsLeader = false, bool mayLead = true) =>
+    private static RecoveryNotice NoticeOf(LogPosition last, RecoveryReason reason, bool knowsLeader = false, bool mayLead = true) =>
         new(last.Term, RecoveryStep.Answer, 0, last, reason, knowsLeader, mayLead);
 }

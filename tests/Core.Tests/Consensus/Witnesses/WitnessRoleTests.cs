@@ -28,7 +28,7 @@ public sealed class WitnessRoleTests
         n1.Beat();
         n1.Beat();
         Assert.False(n1.Raft.ReliesOnWitness);
-        Assert.Equal([WitnessStage.ReliedOn, WitnessStage.ReliedOn, WitnessStage.Relieved], n1.Told<WitnessEvent>().Select(told => told.Stage));
+        Assert.Equal([WitnessStage.ReliedOn, WitnessStage.ReliedOn, WitnessStage.Relieved], n1.EventsOf<WitnessEvent>().Select(reported => reported.Stage));
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class WitnessRoleTests
         n1.Append(2, new LogPosition(2, 2), 0, Noop(2, 3), Noop(2, 4) with { Kind = EntryKind.Omitted });
         Assert.Equal((isTaken ? 4 : 2, isTaken), (n1.Raft.Log.LastIndex, n1.Raft.LacksData));
         Assert.Equal(isTaken || n1.Raft.Membership.IsWitness(N1), n1.Raft.IsWitness);
-        Assert.Equal(isTaken ? [] : [new WitnessEvent(WitnessStage.NotAgreed, N2)], n1.Told<WitnessEvent>());
+        Assert.Equal(isTaken ? [] : [new WitnessEvent(WitnessStage.NotAgreed, N2)], n1.EventsOf<WitnessEvent>());
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     private static readonly byte[] A = MachineName.ToPrefix("a"), B = MachineName.ToPrefix("b");
 
     private readonly TracedMachine _store = new(), _a = new(), _b = new();
-    private readonly List<string> _told = [];
+    private readonly List<string> _reported = [];
     private readonly StateMachineSet _set;
     private long _index;
 
@@ -25,11 +25,11 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     }
 
     void IStateMachineObserver.OnEvent(StateMachineEvent emitted) =>
-        _told.Add($"{emitted.Text} at {emitted.Index}, published {_store.Published} {_b.Published}");
+        _reported.Add($"{emitted.Text} at {emitted.Index}, published {_store.Published} {_b.Published}");
 
-    void IStateMachineObserver.OnRestored() => _told.Add($"restored {_a.Published}");
+    void IStateMachineObserver.OnRestored() => _reported.Add($"restored {_a.Published}");
 
-    void IStateMachineObserver.OnFailed(long index, Exception failure) => _told.Add($"failed {index}");
+    void IStateMachineObserver.OnFailed(long index, Exception failure) => _reported.Add($"failed {index}");
 
     [Fact]
     public void A_command_goes_to_the_machine_that_it_names_and_any_other_to_the_store()
@@ -66,10 +66,10 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     {
         Apply(A, "x");
         Apply(A, "y");
-        Assert.Empty(_told);
+        Assert.Empty(_reported);
         _set.Publish(2);
         _set.Publish(3);
-        Assert.Equal(["x at 1, published 2 2", "y at 2, published 2 2"], _told);
+        Assert.Equal(["x at 1, published 2 2", "y at 2, published 2 2"], _reported);
         Assert.Equal(3, _a.Published);
     }
 
@@ -81,7 +81,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
         (new ApplyContext(2) with { Events = events }).Emit("lost");
         events.OnFailed(2, new TimeoutException());
         events.Flush();
-        Assert.Equal(["failed 2", "kept at 1, published 0 0"], _told);
+        Assert.Equal(["failed 2", "kept at 1, published 0 0"], _reported);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
         IStateRestore restore = Read(pieces);
         _set.Restore(restore, 9);
         Assert.Equal(("s|x,y|", 3003UL, 3003UL), (States, restore.StateDigest, _set.StateDigest));
-        Assert.Equal((9, 9, "restored 9"), (_store.Published, _b.Published, Assert.Single(_told)));
+        Assert.Equal((9, 9, "restored 9"), (_store.Published, _b.Published, Assert.Single(_reported)));
         Assert.Equal(pieces, Pieces());
     }
 

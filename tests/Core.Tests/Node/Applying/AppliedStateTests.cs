@@ -24,10 +24,10 @@ public sealed class AppliedStateTests : IDisposable
     [Fact]
     public void A_command_receives_its_position_and_a_time_that_never_goes_back()
     {
-        foreach ((int stamped, int told) in ((int, int)[])[(5, 5), (3, 5), (6, 6)])
+        foreach ((int stamped, int reported) in ((int, int)[])[(5, 5), (3, 5), (6, 6)])
         {
             ApplyAt(stamped);
-            Assert.Equal(new ApplyContext(Applier.AppliedIndex, 4, TimeSpan.FromSeconds(told)) { Level = FeatureLevel.First }, _machine.Context);
+            Assert.Equal(new ApplyContext(Applier.AppliedIndex, 4, TimeSpan.FromSeconds(reported)) { Level = FeatureLevel.First }, _machine.Context);
         }
     }
 

@@ -117,11 +117,11 @@ internal sealed class AddressedCluster
         this[to].Node.Deliver(new NodeId(from), this[from].Raft.Stamp, frame.WrittenSpan, Now, this[from].Raft.Incarnation);
     }
 
-    private Host Start(NodeId id, Member[] told, Member[] file, RaftOptions options)
+    private Host Start(NodeId id, Member[] initial, Member[] file, RaftOptions options)
     {
         var directory = new DirectoryStamp(new NodeIdentity(++_directories), new Incarnation(1, (uint)_directories, options.KnownLevel), HistoryId.None);
         var start = new NodeStart(
-            id, new Membership(told, isInitial: true), _configure(id, new NodeOptions { Raft = options }), default, new RaftLog(), new KeyValueStore(),
+            id, new Membership(initial, isInitial: true), _configure(id, new NodeOptions { Raft = options }), default, new RaftLog(), new KeyValueStore(),
             Directory: directory, Listed: new Membership(file, isInitial: true));
         return _hosts[id] = new Host(this, start);
     }

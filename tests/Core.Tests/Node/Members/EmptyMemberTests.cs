@@ -114,7 +114,7 @@ public sealed class EmptyMemberTests
         cluster.Run(seconds: 8);
         AssertVotes(cluster, 4);
         AssertVotes(cluster, 5);
-        Assert.All(cluster[1].Events.OfType<MembershipEvent>(), told => Assert.True(told.Membership.Voters.Length >= 4));
+        Assert.All(cluster[1].Events.OfType<MembershipEvent>(), reported => Assert.True(reported.Membership.Voters.Length >= 4));
     }
 
     [Fact]

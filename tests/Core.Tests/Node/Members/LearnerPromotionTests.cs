@@ -23,7 +23,7 @@ public sealed class LearnerPromotionTests
         var watch = new Watch(members);
         Membership before = watch.Leader.Raft.Membership;
         Assert.Equal(after, watch.Tick(silentMs));
-        Assert.Equal(after == before.ToString() ? [] : [before], watch.Leader.Told<ChangeProposed>().Select(told => told.Before));
+        Assert.Equal(after == before.ToString() ? [] : [before], watch.Leader.EventsOf<ChangeProposed>().Select(reported => reported.Before));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class LearnerPromotionTests
         Assert.Equal("n1 n2 (n3) (n4)", watch.Tick(0));
         watch.Leader.Acknowledge(2);
         Assert.Equal("n1 n2 n3 (n4)", watch.Tick(0));
-        Assert.Equal([new MembershipChange(N3, MembershipTarget.Voter)], Assert.Single(watch.Leader.Told<ChangeProposed>()).Changes);
+        Assert.Equal([new MembershipChange(N3, MembershipTarget.Voter)], Assert.Single(watch.Leader.EventsOf<ChangeProposed>()).Changes);
     }
 
     [Fact]
@@ -54,13 +54,13 @@ public sealed class LearnerPromotionTests
         var watch = new Watch("1 2lp");
         watch.Leader.Propose(3);
         watch.Tick(1000);
-        watch.Tick(4999, heard: 2);
-        Assert.Empty(watch.Leader.Told<LearnerStalls>());
-        watch.Tick(1, heard: 2);
-        Assert.Equal([new LearnerStalls(N2, 3)], watch.Leader.Told<LearnerStalls>());
-        Assert.Equal("n1 (n2)", watch.Tick(4999, heard: 2));
-        Assert.Equal("n1", watch.Tick(1, heard: 2));
-        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+        watch.Tick(4999, respondingNode: 2);
+        Assert.Empty(watch.Leader.EventsOf<LearnerStalls>());
+        watch.Tick(1, respondingNode: 2);
+        Assert.Equal([new LearnerStalls(N2, 3)], watch.Leader.EventsOf<LearnerStalls>());
+        Assert.Equal("n1 (n2)", watch.Tick(4999, respondingNode: 2));
+        Assert.Equal("n1", watch.Tick(1, respondingNode: 2));
+        Assert.Empty(watch.Leader.EventsOf<LearnerStalls>());
         Assert.True(watch.Leader.Raft.Membership.WasRemoved(N2));
     }
 
@@ -86,7 +86,7 @@ public sealed class LearnerPromotionTests
 
         watch.Tick(0);
         Assert.Equal("n1 (n2)", watch.Tick(9999));
-        Assert.Equal(2, watch.Leader.Told<LearnerStalls>().Count);
+        Assert.Equal(2, watch.Leader.EventsOf<LearnerStalls>().Count);
         Assert.Equal("n1", watch.Tick(1));
     }
 
@@ -106,7 +106,7 @@ public sealed class LearnerPromotionTests
         }
 
         Assert.Equal(after, watch.Tick(0));
-        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+        Assert.Empty(watch.Leader.EventsOf<LearnerStalls>());
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class LearnerPromotionTests
     {
         var watch = new Watch("1 2lpw 3lpw");
         watch.Tick(0);
-        Assert.Equal("n1 (n2)", watch.Tick(10_000, heard: 2));
+        Assert.Equal("n1 (n2)", watch.Tick(10_000, respondingNode: 2));
         watch.Leader.Pump();
         Assert.Equal("n1 (n2)", watch.Tick(9999));
         Assert.Equal("n1", watch.Tick(1));
@@ -129,8 +129,8 @@ public sealed class LearnerPromotionTests
         watch.Tick(6000);
         watch.Leader.Elect().Acknowledge(2);
         watch.Tick(0);
-        Assert.Equal("n1 n2 (n3)", watch.Tick(4999, heard: 2));
-        Assert.Empty(watch.Leader.Told<LearnerStalls>());
+        Assert.Equal("n1 n2 (n3)", watch.Tick(4999, respondingNode: 2));
+        Assert.Empty(watch.Leader.EventsOf<LearnerStalls>());
     }
 
     private sealed class Watch
@@ -146,10 +146,10 @@ public sealed class LearnerPromotionTests
         public ScriptedRaft Leader { get; }
 
         /// <returns>The members afterwards.</returns>
-        public string Tick(int afterMs, uint? heard = null)
+        public string Tick(int afterMs, uint? respondingNode = null)
         {
             Leader.Now += Ms(afterMs);
-            if (heard is { } id) Leader.Hear(id);
+            if (respondingNode is { } id) Leader.ReceiveFrom(id);
             _promotion.Tick(Leader.Now);
             return Leader.Raft.Membership.ToString();
         }

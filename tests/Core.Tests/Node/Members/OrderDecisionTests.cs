@@ -33,10 +33,10 @@ public sealed class AdminRequestDecisionTests
         desk.Leader.Beat(2);
         desk.Ask();
         desk.Ask();
-        desk.Leader.Hear(3);
+        desk.Leader.ReceiveFrom(3);
         desk.Ask();
         desk.Ask();
-        Assert.Equal([OrderStatus.NotHeard, OrderStatus.Begun, OrderStatus.Busy], desk.Leader.Told<OrderAnswered>().Select(told => told.Answer.Status));
+        Assert.Equal([OrderStatus.NotHeard, OrderStatus.Begun, OrderStatus.Busy], desk.Leader.EventsOf<OrderAnswered>().Select(reported => reported.Answer.Status));
         Assert.Equal(N3, desk.Leader.Raft.TransferTarget);
         Assert.Empty(desk.Leader.Take<JoinProbe>());
     }
@@ -52,9 +52,9 @@ public sealed class AdminRequestDecisionTests
     public void Leadership_is_handed_only_to_a_voter_with_data_that_counts_and_responds(uint id, OrderStatus status)
     {
         var desk = new Desk("1 2 3w 4l 5 6", MemberOrder.Transfer(new NodeId(id)));
-        desk.Leader.HearOfRecovery(5);
+        desk.Leader.ReceiveRecoveryNotice(5);
         Assert.Equal(new OrderAnswer(status, new NodeId(id)), desk.Confirm(2, 3, 4));
-        Assert.Empty(desk.Leader.Told<JoinFailed>());
+        Assert.Empty(desk.Leader.EventsOf<JoinFailed>());
     }
 
     [Theory]
@@ -79,7 +79,7 @@ public sealed class AdminRequestDecisionTests
         desk.Leader.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
         desk.Leader.Acknowledge(2, 3, 4, 6);
         Assert.Equal(status, desk.Confirm(2, 3, 4, 5).Status);
-        Assert.Equal(status == OrderStatus.Begun ? 1 : 0, desk.Leader.Told<ChangeProposed>().Count);
+        Assert.Equal(status == OrderStatus.Begun ? 1 : 0, desk.Leader.EventsOf<ChangeProposed>().Count);
     }
 
     [Theory]
@@ -135,14 +135,14 @@ public sealed class AdminRequestDecisionTests
     [InlineData(3, "new:1", true, OrderStatus.NumberTaken)]
     [InlineData(3, "new:1", false, OrderStatus.Begun)]
     public void A_node_is_probed_at_the_requested_address_and_must_confirm_that_address_and_a_member_also_its_directory(
-        uint id, string said, bool isWiped, OrderStatus status)
+        uint id, string reported, bool isWiped, OrderStatus status)
     {
         var node = new NodeId(id);
         var desk = new Desk("1 2 3", MemberOrder.Join(node, "new:1"));
         desk.Confirm(2);
         Assert.Contains("new:1", desk.Leader.Routes.Single(route => route.Peer == node).Addresses);
         desk.Leader.Connections[node] = "new:1";
-        desk.RespondToProbe(isWiped ? Wiped : StampOf(id), new JoinProbe(0, said));
+        desk.RespondToProbe(isWiped ? Wiped : StampOf(id), new JoinProbe(0, reported));
         Assert.Equal(status, desk.Ask().Status);
         Assert.Equal("n1 n2 n3", desk.Leader.Raft.Membership.ToString());
         Assert.Equal(status == OrderStatus.Begun ? "new:1" : "n3:1", desk.Leader.Raft.Membership.FindOrDefault(N3).Address);
@@ -172,12 +172,12 @@ public sealed class AdminRequestDecisionTests
     [InlineData(2, "n2:1", OrderStatus.Done, false)]
     [InlineData(3, "new:1", OrderStatus.WasRemoved, true)]
     [InlineData(4, "new:1", OrderStatus.NotHeard, false)]
-    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(uint id, string address, OrderStatus status, bool isTold)
+    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(uint id, string address, OrderStatus status, bool isReported)
     {
         var desk = new Desk("1 2 3!", MemberOrder.JoinSelf(new NodeId(id), address));
         if (id > 1) desk.Leader.Admits(id, Wiped, MessageKind.OrderRequest);
         Assert.Equal(status, desk.Confirm(2).Status);
-        Assert.Equal(isTold ? 1 : 0, desk.Leader.Told<JoinFailed>().Count);
+        Assert.Equal(isReported ? 1 : 0, desk.Leader.EventsOf<JoinFailed>().Count);
         Assert.Equal(status == OrderStatus.WasRemoved ? 1 : 0, desk.Leader.Take<IdentityNotice>().Count);
     }
 

@@ -132,7 +132,7 @@ public sealed class AdminRequestMessageTests
         var carrier = new Carrier(new ScriptedRaft("new 1l 2"));
         carrier.Tick(0);
         carrier.Respond(N2, Assert.Single(carrier.Tick(50)).Message.Id, status);
-        Assert.Equal(reports, carrier.Own.Told<JoinFailed>().Count);
+        Assert.Equal(reports, carrier.Own.EventsOf<JoinFailed>().Count);
         Assert.Equal(Ms(8000), carrier.Wait);
         carrier.Tick(7999);
         Assert.Equal(Ms(1), carrier.Wait);
@@ -151,7 +151,7 @@ public sealed class AdminRequestMessageTests
         carrier.Own.Pass(Ms(8000));
         if (hasLeader) carrier.Own.Follow(term: 2);
         carrier.Tick(0);
-        Assert.Equal(reports, carrier.Own.Told<JoinFailed>().Count);
+        Assert.Equal(reports, carrier.Own.EventsOf<JoinFailed>().Count);
         Assert.Equal(hasLeader ? null : Ms(100), carrier.Wait);
     }
 
@@ -162,7 +162,7 @@ public sealed class AdminRequestMessageTests
         carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
         carrier.Respond(N2, 50, OrderStatus.NotMember);
-        Assert.Empty(carrier.Own.Told<JoinFailed>());
+        Assert.Empty(carrier.Own.EventsOf<JoinFailed>());
     }
 
     [Fact]

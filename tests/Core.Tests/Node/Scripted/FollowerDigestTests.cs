@@ -91,14 +91,14 @@ public sealed class FollowerDigestTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_waiting_notice_ends_with_its_term_and_does_not_block_one_from_the_next_leader(bool isToldAgain)
+    public void A_waiting_notice_ends_with_its_term_and_does_not_block_one_from_the_next_leader(bool isNotifiedAgain)
     {
         ScriptedNode node = Following();
         node.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));
         node.Follow(3, term: 2);
         node.Append(2);
-        if (isToldAgain) node.Receive(3, new DigestNotice(2, 2, node.DigestAt(2), ByMajority: false));
-        Assert.Equal(isToldAgain ? [2L] : [], ReportsAfterCommit(node, 2));
+        if (isNotifiedAgain) node.Receive(3, new DigestNotice(2, 2, node.DigestAt(2), ByMajority: false));
+        Assert.Equal(isNotifiedAgain ? [2L] : [], ReportsAfterCommit(node, 2));
         Assert.Equal(0, node.Node.DoubtIndex);
     }
 

@@ -44,13 +44,13 @@ internal static class MembershipProperty
             list.Members.Select(member => member.Incarnation.IsNone ? FeatureLevel.First : member.Incarnation.Level).Append(FeatureLevel.Newest).Min().Value;
         Expect(Membership.LevelOf(built.Members).Value == level, "has another level than all members know", list);
 
-        var said = new DirectoryStamp(new NodeIdentity((ulong)dice.Below(3)), PlainMembers.GenerateIncarnation(dice), HistoryId.None);
-        foreach ((Member before, Member after) in list.Members.Zip(built.WithDirectories(_ => said, list.History).Members.ToArray()))
+        var stamp = new DirectoryStamp(new NodeIdentity((ulong)dice.Below(3)), PlainMembers.GenerateIncarnation(dice), HistoryId.None);
+        foreach ((Member before, Member after) in list.Members.Zip(built.WithDirectories(_ => stamp, list.History).Members.ToArray()))
         {
-            bool isFirst = before.Identity.IsNone && !said.Directory.IsNone;
-            bool isLater = !said.Directory.IsNone && before.Identity == said.Directory && before.Incarnation.Starts < said.Incarnation.Starts;
-            Member due = isFirst || isLater ? before with { Identity = said.Directory, Incarnation = said.Incarnation } : before;
-            Expect(after == due, $"makes {after} of {before} when it hears {said}", list);
+            bool isFirst = before.Identity.IsNone && !stamp.Directory.IsNone;
+            bool isLater = !stamp.Directory.IsNone && before.Identity == stamp.Directory && before.Incarnation.Starts < stamp.Incarnation.Starts;
+            Member due = isFirst || isLater ? before with { Identity = stamp.Directory, Incarnation = stamp.Incarnation } : before;
+            Expect(after == due, $"makes {after} of {before} when it hears {stamp}", list);
         }
     }
 

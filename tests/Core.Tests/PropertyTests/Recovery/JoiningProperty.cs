@@ -99,12 +99,12 @@ internal static class JoiningProperty
         LogTree.Compare(log, start.Log);
         Same("the members", LogTree.MembersOf(log), start.Members);
         Same("term and vote", found.HardState.Term < used.Id.Last.Term ? new HardState(used.Id.Last.Term, NodeId.None) : found.HardState, start.HardState);
-        LogRecovery said = start.Storage;
-        Same("why a start recovers, and what is committed", (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (said.Recovery, said.Committed));
-        Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), said.Pieces?.Count ?? 0);
-        Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, said.MayBeFilled);
+        LogRecovery reported = start.Storage;
+        Same("why a start recovers, and what is committed", (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (reported.Recovery, reported.Committed));
+        Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), reported.Pieces?.Count ?? 0);
+        Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
         IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
-        string[] told = said.Damage.Length == 0 ? [] : said.Damage.Split("; ");
+        string[] told = reported.Damage.Length == 0 ? [] : reported.Damage.Split("; ");
         if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {restsOn},", StringComparison.Ordinal), "a missing snapshot is named");
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
     }

@@ -34,14 +34,14 @@ internal sealed class LossProperty
     /// <summary>The responses that nodes 2 and up would give, or null for a node that is down. The last node is not a member.</summary>
     private readonly RecoveryNotice?[] _peers;
     private readonly List<RecoveryEvent> _due = [];
-    private readonly HashSet<RecoveryStage> _told = [];
-    private NodeId[] _missingTold = [];
+    private readonly HashSet<RecoveryStage> _reported = [];
+    private NodeId[] _missingReported = [];
     private RecoveryReason _reason;
     private RecoveryStage? _acceptance;
     private bool _isAbandoned;
     private ulong _firstQuestion;
     private long _leaderTerm;
-    private TimeSpan _leaderHeardAt;
+    private TimeSpan _leaderContactAt;
 
     private LossProperty(TestDice dice)
     {
@@ -74,8 +74,8 @@ internal sealed class LossProperty
         _node = new LoneNode(raft);
         bool hasLostNothing = _reason == RecoveryReason.UnsyncedLost && isInitial && log.Count == 0;
         if (hasLostNothing) _reason = RecoveryReason.None;
-        if (hasLostNothing) Tell(RecoveryStage.Ended);
-        else if (_reason is RecoveryReason.UnsyncedLost or RecoveryReason.Damaged) Tell(RecoveryStage.Began);
+        if (hasLostNothing) Report(RecoveryStage.Ended);
+        else if (_reason is RecoveryReason.UnsyncedLost or RecoveryReason.Damaged) Report(RecoveryStage.Began);
         Compare();
     }
 
@@ -83,7 +83,7 @@ internal sealed class LossProperty
 
     private bool Counts => !_isAbandoned && (_reason == RecoveryReason.None || _acceptance is not null);
 
-    private bool KnowsLeader => _node.Now < _boundUntil || _node.Now - _leaderHeardAt < Options.ElectionTimeoutMin;
+    private bool KnowsLeader => _node.Now < _boundUntil || _node.Now - _leaderContactAt < Options.ElectionTimeoutMin;
 
     private bool IsSound => !_isAbandoned && _reason != RecoveryReason.Superseded;
 
@@ -128,8 +128,8 @@ internal sealed class LossProperty
             case < 12: Respond(peer, _dice.Between(Math.Max(1, _poll.Asked - 3), _poll.Asked + 1)); break;
             case < 14: RequestAcceptLoss(); break;
             case < 16: AskForVote(); break;
-            case 16: HearLeader(); break;
-            case 17: HearWitness(); break;
+            case 16: ReceiveFromLeader(); break;
+            case 17: ReceiveFromWitness(); break;
             case 18: AskBack(); break;
             default: Contradict(); break;
         }
@@ -163,9 +163,9 @@ internal sealed class LossProperty
             if (_poll.Asked == 0) _firstQuestion = questions[0];
             Same("the number of a question", _firstQuestion + (ulong)_poll.Asked++, questions[0]);
             NodeId[] missing = Conclude();
-            RecoveryEvent? told = _node.Output.Events.OfType<RecoveryEvent>().FirstOrDefault(happened => happened.Stage == RecoveryStage.MembersMissing);
-            Same("whether missing members are told", !missing.SequenceEqual(_missingTold), told is not null);
-            SameList("the members that are told as missing", _missingTold = missing, told?.Missing ?? missing);
+            RecoveryEvent? reported = _node.Output.Events.OfType<RecoveryEvent>().FirstOrDefault(happened => happened.Stage == RecoveryStage.MembersMissing);
+            Same("whether missing members are told", !missing.SequenceEqual(_missingReported), reported is not null);
+            SameList("the members that are told as missing", _missingReported = missing, reported?.Missing ?? missing);
         }
 
         if (_node.Output.Sent<PreVoteRequest>().Any()) Holds(Counts && _last >= Required, "only the longest log that is left campaigns");
@@ -174,12 +174,12 @@ internal sealed class LossProperty
 
     private void Respond(int peer, long question)
     {
-        if (_poll.Asked == 0 || _peers[peer] is not { } said) return;
+        if (_poll.Asked == 0 || _peers[peer] is not { } reported) return;
         var from = new NodeId((uint)peer + 2);
         bool isWiped = _dice.Chance(0.05);
-        said = said with { Id = _firstQuestion + (ulong)question - 1, Sender = DirectoryOf(isWiped ? new NodeId(99) : from) };
-        _node.Pass(() => Raft.OnRecoveryNotice(from, said, _node.Now));
-        if (!isWiped || Raft.Membership.IsInitial) _poll.Add(from, question, said);
+        reported = reported with { Id = _firstQuestion + (ulong)question - 1, Sender = DirectoryOf(isWiped ? new NodeId(99) : from) };
+        _node.Pass(() => Raft.OnRecoveryNotice(from, reported, _node.Now));
+        if (!isWiped || Raft.Membership.IsInitial) _poll.Add(from, question, reported);
         Conclude();
         Compare();
     }
@@ -202,28 +202,28 @@ internal sealed class LossProperty
     {
         if (_acceptance is null)
         {
-            bool isEmpty = PollRecord.IsQuorum(all, standing => standing is { HasNoLeader: true, Said: { Reason: RecoveryReason.None, Last.Index: 0 } });
+            bool isEmpty = PollRecord.IsQuorum(all, standing => standing is { HasNoLeader: true, Notice: { Reason: RecoveryReason.None, Last.Index: 0 } });
             if (isEmpty && IsSound && !Raft.Membership.IsInitial)
             {
-                Tell(RecoveryStage.Ended);
+                Report(RecoveryStage.Ended);
                 _reason = RecoveryReason.None;
                 return;
             }
 
             if (!PollRecord.IsMajorityLost(all)) return;
-            if (_told.Add(RecoveryStage.MajorityLost)) Tell(RecoveryStage.MajorityLost);
-            bool haveAllSpoken = all.All(standing => standing is { HasNoLeader: true, Said.Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
+            if (_reported.Add(RecoveryStage.MajorityLost)) Report(RecoveryStage.MajorityLost);
+            bool haveAllSpoken = all.All(standing => standing is { HasNoLeader: true, Notice.Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
             if (!haveAllSpoken || !IsSound || !(_mayCampaign || Raft.Membership.IsVoter(Self))) return;
         }
 
         LogPosition held = PollRecord.Longest(all);
         if (held > PollRecord.Longest(all.Where(standing => standing.MayLead)))
         {
-            if (_told.Add(RecoveryStage.HeldByLearner)) _due.Add(new RecoveryEvent(RecoveryStage.HeldByLearner, _reason, _last, held));
+            if (_reported.Add(RecoveryStage.HeldByLearner)) _due.Add(new RecoveryEvent(RecoveryStage.HeldByLearner, _reason, _last, held));
         }
         else if (_acceptance is null)
         {
-            Tell((_acceptance = RecoveryStage.LossAccepted).Value);
+            Report((_acceptance = RecoveryStage.LossAccepted).Value);
         }
     }
 
@@ -234,18 +234,18 @@ internal sealed class LossProperty
         NodeId[] named = [.. Enumerable.Range(1, _peers.Length).Where(_ => _dice.Chance(share)).Select(number => new NodeId((uint)number))];
         Standing[] all = _poll.Standings();
         Standing[] kept = [.. all.Where(standing => standing is { MayLead: true, IsThere: true })];
-        LogPosition longest = kept.Select(standing => standing.Said.Last).DefaultIfEmpty().Max();
-        Standing[] atRisk = [.. all.Where(standing => !named.Contains(standing.Member.Id) && (standing.Age is null || standing.Said.Last > longest))];
+        LogPosition longest = kept.Select(standing => standing.Notice.Last).DefaultIfEmpty().Max();
+        Standing[] atRisk = [.. all.Where(standing => !named.Contains(standing.Member.Id) && (standing.Age is null || standing.Notice.Last > longest))];
         bool isOpen = _reason != RecoveryReason.None && IsSound;
         if (IsSound && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
         LossAnswer response = default;
         _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
         Same("the outcome of an order", due, response.Outcome);
-        bool IsNamed(Standing standing) => standing.Member.Id == response.Longest && standing.Said.Last == response.Last;
+        bool IsNamed(Standing standing) => standing.Member.Id == response.Longest && standing.Notice.Last == response.Last;
         if (response.Outcome == LossOutcome.WouldGiveUpMore)
         {
-            Holds(atRisk.Any(IsNamed) && atRisk.All(standing => standing.Said.Last <= response.Last), "a refusal names the longest log that would be given up");
+            Holds(atRisk.Any(IsNamed) && atRisk.All(standing => standing.Notice.Last <= response.Last), "a refusal names the longest log that would be given up");
         }
         else if (response.Outcome == LossOutcome.Accepted)
         {
@@ -253,7 +253,7 @@ internal sealed class LossProperty
             bool isRight = isOwn ? (response.Longest, response.Last) == (Self, _last) : kept.Any(IsNamed) && response.Last == longest;
             Holds(isRight, "the answer to an order names the log that is to lead");
             _poll.OnAdminRequest();
-            Tell((_acceptance = RecoveryStage.LossOrdered).Value);
+            Report((_acceptance = RecoveryStage.LossOrdered).Value);
         }
 
         Compare();
@@ -271,17 +271,17 @@ internal sealed class LossProperty
         Compare();
     }
 
-    private void HearLeader()
+    private void ReceiveFromLeader()
     {
         var heartbeat = new Heartbeat(Raft.Term + _dice.Between(0, 1), CommitIndex: 0, Round: 0);
         _node.Pass(() => Raft.OnHeartbeat(Leader, heartbeat, _node.Now));
         if (_acceptance is null && _leaderTerm != heartbeat.Term) _poll.OnLeader();
-        (_leaderTerm, _leaderHeardAt) = (heartbeat.Term, _node.Now);
+        (_leaderTerm, _leaderContactAt) = (heartbeat.Term, _node.Now);
         Conclude();
         Compare();
     }
 
-    private void HearWitness()
+    private void ReceiveFromWitness()
     {
         var notice = new RecoveryNotice(Raft.Term, RecoveryStep.Witnessed, 0, GenerateLast(), RecoveryReason.None, KnowsLeader: false, MayLead: false);
         _node.Pass(() => Raft.OnRecoveryNotice(Leader, notice, _node.Now));
@@ -302,12 +302,12 @@ internal sealed class LossProperty
         if (Raft.CommitIndex == 0 || _isAbandoned || _dice.Chance(0.6)) return;
         var request = new AppendRequest(Raft.Term + 1, new LogPosition(3, Raft.CommitIndex), CommitIndex: 0, Round: 0, EntryCount: 0);
         _node.Pass(() => Raft.OnAppendRequest(Leader, request, [], _node.Now));
-        (_isAbandoned, _leaderHeardAt) = (true, _node.Now);
+        (_isAbandoned, _leaderContactAt) = (true, _node.Now);
         _due.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, new LogPosition(2, Raft.CommitIndex), request.Previous));
         Compare();
     }
 
-    private void Tell(RecoveryStage stage) =>
+    private void Report(RecoveryStage stage) =>
         _due.Add(new RecoveryEvent(stage, _reason, _last, _acceptance is not null && _last > Required ? _last : Required));
 
     private void Compare()

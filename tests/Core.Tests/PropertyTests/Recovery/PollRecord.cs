@@ -29,18 +29,18 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
             List<PollResponse> responses = members[i].Id == LoneNode.Self ? [new PollResponse(Asked, own())] : _responses[i];
 
             // What a node held before its disk was corrupted still counts.
-            LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Said.Reason != RecoveryReason.Damaged)).Select(response => response.Said.Last)
+            LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Notice.Reason != RecoveryReason.Damaged)).Select(response => response.Notice.Last)
                 .DefaultIfEmpty().Max();
-            standings[i] = responses is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Said, held) : new Standing(members[i]);
+            standings[i] = responses is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Notice, held) : new Standing(members[i]);
         }
 
         return standings;
     }
 
-    public void Add(NodeId from, long question, RecoveryNotice said)
+    public void Add(NodeId from, long question, RecoveryNotice reported)
     {
         int at = Array.FindIndex(members, member => member.Id == from);
-        if (at >= 0 && question <= Asked && _responses[at].TrueForAll(earlier => earlier.Question <= question)) _responses[at].Add(new PollResponse(question, said));
+        if (at >= 0 && question <= Asked && _responses[at].TrueForAll(earlier => earlier.Question <= question)) _responses[at].Add(new PollResponse(question, reported));
     }
 
     public void OnLeader()
@@ -64,31 +64,31 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         all.Count(standing => standing.Member.IsVoter && agrees(standing)) * 2 > all.Count(standing => standing.Member.IsVoter);
 
     public static bool IsMajorityLost(Standing[] all) =>
-        !all.Any(standing => standing is { IsFresh: true, Member.IsVoter: true, Said.KnowsLeader: true })
-        && !IsQuorum(all, standing => !standing.IsFresh || standing.Said.Reason == RecoveryReason.None);
+        !all.Any(standing => standing is { IsFresh: true, Member.IsVoter: true, Notice.KnowsLeader: true })
+        && !IsQuorum(all, standing => !standing.IsFresh || standing.Notice.Reason == RecoveryReason.None);
 
     /// <summary>The members that a node is waiting for while it does not count toward a quorum.</summary>
     public NodeId[] Missing(Standing[] all)
     {
         if (Asked - _askedBeforeLeader < SilentQuestions) return [];
-        if (IsQuorum(all, standing => standing is { IsThere: true, Said.Reason: RecoveryReason.None })) return [];
+        if (IsQuorum(all, standing => standing is { IsThere: true, Notice.Reason: RecoveryReason.None })) return [];
         return [.. all.Where(standing => !standing.IsThere && (standing.Member.IsVoter || IsMajorityLost(all))).Select(standing => standing.Member.Id)];
     }
 
     /// <param name="Member">The member.</param>
     /// <param name="Age">The number of questions asked since the one the member last responded to, or null if it has not responded.</param>
-    /// <param name="Said">The member's newest response.</param>
+    /// <param name="Notice">The member's newest response.</param>
     /// <param name="Held">The end of the part of the member's log that the nodes may not give up on their own.</param>
-    public sealed record Standing(Member Member, long? Age = null, RecoveryNotice Said = default, LogPosition Held = default)
+    public sealed record Standing(Member Member, long? Age = null, RecoveryNotice Notice = default, LogPosition Held = default)
     {
         public bool IsFresh => Age < FreshQuestions;
 
-        public bool HasNoLeader => IsFresh && !Said.KnowsLeader;
+        public bool HasNoLeader => IsFresh && !Notice.KnowsLeader;
 
         public bool IsThere => Age < SilentQuestions;
 
-        public bool MayLead => Member.IsVoter && Said.MayLead;
+        public bool MayLead => Member.IsVoter && Notice.MayLead;
     }
 
-    private sealed record PollResponse(long Question, RecoveryNotice Said);
+    private sealed record PollResponse(long Question, RecoveryNotice Notice);
 }

@@ -119,7 +119,7 @@ internal sealed class ReturnProperty
             default: _node.Pass(() => Raft.FinishPass(_node.Now)); break;
         }
 
-        if (_shownFrom is null && HasSeenCommitInTerm) _shownFrom = Math.Max(_committed, _reign.SaidCommitted);
+        if (_shownFrom is null && HasSeenCommitInTerm) _shownFrom = Math.Max(_committed, _reign.ReportedCommitted);
         Compare();
     }
 
@@ -132,12 +132,12 @@ internal sealed class ReturnProperty
         var request = new AppendRequest(_reign.Term, LogTree.At(log, behind), _dice.Between(0, log.Length), Round: 1, entries.Length);
         Raft.Admits(_reign.Leader, _reign.Stamp, _reign.Stamp.Incarnation, MessageKind.AppendRequest, _node.Now);
         _node.Pass(() => Raft.OnAppendRequest(_reign.Leader, request, entries, _node.Now));
-        _reign.IsHeard = true;
-        _reign.SaidCommitted = Math.Max(_reign.SaidCommitted, request.CommitIndex);
+        _reign.HasContact = true;
+        _reign.ReportedCommitted = Math.Max(_reign.ReportedCommitted, request.CommitIndex);
         if (!_isAbandoned) LookForGivenUp();
-        foreach (LogPosition said in entries.Select(entry => entry.Position).Prepend(request.Previous))
+        foreach (LogPosition reported in entries.Select(entry => entry.Position).Prepend(request.Previous))
         {
-            if (!_isAbandoned && Contradicts(said)) Abandon(Committed, said);
+            if (!_isAbandoned && Contradicts(reported)) Abandon(Committed, reported);
         }
 
         if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
@@ -179,7 +179,7 @@ internal sealed class ReturnProperty
     {
         var heartbeat = new Heartbeat(_reign.Term, _dice.Between(0, _tree.Of(_reign.Term).Length), Round: 1);
         _node.Pass(() => Raft.OnHeartbeat(_reign.Leader, heartbeat, _node.Now));
-        _reign.IsHeard = true;
+        _reign.HasContact = true;
         if (_isAbandoned)
         {
             Notice(RecoveryStep.Abandoned, Committed);
@@ -207,10 +207,10 @@ internal sealed class ReturnProperty
 
     private void Contradict()
     {
-        if (Deliver(RecoveryStep.Contradiction, id: 0) is not { } said) return;
+        if (Deliver(RecoveryStep.Contradiction, id: 0) is not { } reported) return;
         if (!_isAbandoned && _reign.Matched >= _committed)
-            _dueEvents.Add(new RefusedWord(_reign.Leader, ImpossibleWord.ChangedEntry, said.Index, _reign.Matched));
-        else if (!_isAbandoned && (Contradicts(said) || (said.Index < _committed && Committed.Term < _reign.Term))) Abandon(Committed, said);
+            _dueEvents.Add(new RefusedWord(_reign.Leader, ImpossibleWord.ChangedEntry, reported.Index, _reign.Matched));
+        else if (!_isAbandoned && (Contradicts(reported) || (reported.Index < _committed && Committed.Term < _reign.Term))) Abandon(Committed, reported);
         if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
     }
 
@@ -223,7 +223,7 @@ internal sealed class ReturnProperty
         var notice = new RecoveryNotice(_reign.Term - (_dice.Chance(0.12) ? 1 : 0), step, id, last, RecoveryReason.None, KnowsLeader: true, MayLead: true);
         NodeId from = _dice.Chance(0.12) ? new NodeId(5 - _reign.Leader.Value) : _reign.Leader;
         _node.Pass(() => Raft.OnRecoveryNotice(from, notice, _node.Now));
-        return _reign.IsHeard && from == _reign.Leader && notice.Term == _reign.Term ? last : null;
+        return _reign.HasContact && from == _reign.Leader && notice.Term == _reign.Term ? last : null;
     }
 
     private void Persist()
@@ -265,7 +265,7 @@ internal sealed class ReturnProperty
         (_reason, _required) = (RecoveryReason.None, null);
     }
 
-    private bool Contradicts(LogPosition said) => said.Index >= _snapshotIndex && said.Index <= _committed && !LogTree.Has(_log, said);
+    private bool Contradicts(LogPosition reported) => reported.Index >= _snapshotIndex && reported.Index <= _committed && !LogTree.Has(_log, reported);
 
     private void Abandon(LogPosition held, LogPosition instead)
     {
@@ -300,11 +300,11 @@ internal sealed class ReturnProperty
     /// <summary>A term's leader, and what the node has received from it.</summary>
     private sealed record Reign(long Term, NodeId Leader, DirectoryStamp Stamp)
     {
-        public bool IsHeard { get; set; }
+        public bool HasContact { get; set; }
 
         public long Matched { get; set; }
 
-        public long SaidCommitted { get; set; }
+        public long ReportedCommitted { get; set; }
 
         public long? Target { get; set; }
     }

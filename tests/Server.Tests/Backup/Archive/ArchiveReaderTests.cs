@@ -62,7 +62,7 @@ public sealed class ArchiveReaderTests
     {
         using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
         using RealNode command = RealNode.Run(RealNode.Executable, "backup", "list", "--from", server.Location);
-        await Waiting.UntilAsync(() => command.Said.Contains("waiting up to", StringComparison.Ordinal), () => command.Said);
+        await Waiting.UntilAsync(() => command.Output.Contains("waiting up to", StringComparison.Ordinal), () => command.Output);
         await command.SignalAsync("TERM");
         Assert.Equal(3, await command.WaitForExitAsync());
     }

@@ -28,10 +28,10 @@ public sealed class FirstStartTests : IDisposable
         (string lineage, _) = await RunFirstClusterAsync();
         Directory.Move(Archive, Archive + "-away");
         using RealCluster rebuilt = await RealCluster.StartAsync(1, Settings);
-        await rebuilt[1].UntilSaidAsync("Cannot determine yet");
+        await rebuilt[1].UntilOutputContainsAsync("Cannot determine yet");
         Directory.Move(Archive + "-away", Archive);
-        await rebuilt[1].UntilSaidAsync("This cluster started empty");
-        Assert.Contains($"in lineage {lineage}", rebuilt[1].Said, StringComparison.Ordinal);
+        await rebuilt[1].UntilOutputContainsAsync("This cluster started empty");
+        Assert.Contains($"in lineage {lineage}", rebuilt[1].Output, StringComparison.Ordinal);
         Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 1$", await MetricsAsync(rebuilt, 1));
         Assert.Contains("THE ARCHIVE HAS A LATER STATE", (await rebuilt.Run("cluster")).Out, StringComparison.Ordinal);
     }
@@ -53,7 +53,7 @@ public sealed class FirstStartTests : IDisposable
 
         async Task AssertCalmAsync()
         {
-            await cluster[3].UntilSaidAsync("found no problems");
+            await cluster[3].UntilOutputContainsAsync("found no problems");
             Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 0$", await MetricsAsync(cluster, 3));
         }
     }
@@ -122,7 +122,7 @@ public sealed class FirstStartTests : IDisposable
     {
         cluster.Start(1, around);
         Assert.Equal(2, await cluster[1].WaitForExitAsync());
-        await cluster[1].UntilSaidAsync(reason);
+        await cluster[1].UntilOutputContainsAsync(reason);
     }
 
     private Task<string> MetricsAsync(RealCluster cluster, int node) => _http.GetStringAsync(new Uri($"http://{cluster.Addresses[node - 1]}/metrics"));

@@ -39,7 +39,7 @@ public sealed class StartTests : IDisposable
         Assert.Equal($"http://{_addresses[1]}", (await again.CallAsync("cluster/member/list")).GetProperty("members")[0].GetProperty("clientURLs")[0].GetString());
         Assert.StartsWith($"etcd Version: {(await again.GetAsync("/version")).Field("etcdserver")}\n", await _etcd.AskAsync("--version"), StringComparison.Ordinal);
         Assert.Equal(0, await second.TerminateAsync());
-        Assert.DoesNotContain(" warn ", second.Said, StringComparison.Ordinal);
+        Assert.DoesNotContain(" warn ", second.Output, StringComparison.Ordinal);
 
         RealNode Start(string address) => _etcd.Start([
             $"--advertise-client-urls=http://{address}", $"--data-dir={_etcd.Data}", $"--listen-client-urls=http://{address}",
@@ -54,7 +54,7 @@ public sealed class StartTests : IDisposable
         for (int start = 1; start <= 2; start++)
         {
             using RealNode node = _etcd.StartAsKubernetesDoes();
-            await Waiting.UntilAsync(() => AcceptsAsync(path), () => node.Said);
+            await Waiting.UntilAsync(() => AcceptsAsync(path), () => node.Output);
             using GrpcChannel channel = GrpcChannel.ForAddress("http://localhost", new()
             {
                 HttpHandler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = async (_, _) => await ConnectAsync(path) },
@@ -155,7 +155,7 @@ public sealed class StartTests : IDisposable
 
         cluster.Start(2);
 
-        await node.UntilSaidAsync("this node was started as a single member");
+        await node.UntilOutputContainsAsync("this node was started as a single member");
         Assert.Equal(1, (await gateway.CallAsync("cluster/member/list")).GetProperty("members").GetArrayLength());
     }
 
@@ -207,19 +207,19 @@ public sealed class StartTests : IDisposable
         using (started)
         {
             Assert.Equal(2, await started.WaitForExitAsync());
-            Assert.All(texts, text => Assert.Contains(text, started.Said, StringComparison.Ordinal));
+            Assert.All(texts, text => Assert.Contains(text, started.Output, StringComparison.Ordinal));
         }
     }
 
     private static async Task<GatewayClient> HealthyAsync(RealNode node, string address)
     {
         GatewayClient gateway = new(address);
-        await Waiting.UntilAsync(IsHealthyAsync, () => node.Said);
+        await Waiting.UntilAsync(IsHealthyAsync, () => node.Output);
         return gateway;
 
         async Task<bool> IsHealthyAsync()
         {
-            Assert.False(node.HasExited, node.Said);
+            Assert.False(node.HasExited, node.Output);
             try
             {
                 return (await gateway.GetAsync("/health")).Code == 200;

@@ -74,7 +74,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         (int stops, JsonNode before) = (release.Kubelet.Stops.Length, await CertificatesAsync(release));
 
         await release.AssertRejectedAsync("post-upgrade", "upgrade", [.. mistake, "--set", "tls.hosts={store.example.test}"]);
-        await release.UntilAsync(() => Task.FromResult(Pods.Any(pod => release.Kubelet[pod].Said.Contains("max_bites", StringComparison.Ordinal))));
+        await release.UntilAsync(() => Task.FromResult(Pods.Any(pod => release.Kubelet[pod].Output.Contains("max_bites", StringComparison.Ordinal))));
         await UntilJobHasLookedAsync(release, times: 3);
         Assert.Single(release.Kubelet.Stops[stops..]);
         JsonNode after = await CertificatesAsync(release);
@@ -114,7 +114,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
         await release.LoseVolumesAsync(Pods);
         await release.UntilAsync(
-            () => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Said.Contains("so it does not form a cluster", StringComparison.Ordinal))));
+            () => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Output.Contains("so it does not form a cluster", StringComparison.Ordinal))));
         Assert.Empty(release.Kubelet.Ready);
         await release.UninstallAsync();
         await release.DeleteAllAsync("persistentvolumeclaims");
@@ -191,7 +191,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.UntilAsync(async () => await Record.ExceptionAsync(writer.PutAsync) is null);
         await release.LoseVolumesAsync("dengine-1", "dengine-3");
         await release.UntilAsync(
-            () => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("does not match the one recorded in the cluster", StringComparison.Ordinal)));
+            () => Task.FromResult(release.Kubelet["dengine-3"].Output.Contains("does not match the one recorded in the cluster", StringComparison.Ordinal)));
         await release.UninstallAsync();
 
         string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));
@@ -325,7 +325,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     {
         using Tool helm = release.StartHelm("install", [.. values, "--timeout", "15s"]);
         Assert.NotEqual(0, await helm.EndAsync());
-        await release.UntilAsync(() => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Said.Contains("archive.leaveBehind", StringComparison.Ordinal))));
+        await release.UntilAsync(() => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Output.Contains("archive.leaveBehind", StringComparison.Ordinal))));
         Assert.Empty(release.Kubelet.Ready);
     }
 }

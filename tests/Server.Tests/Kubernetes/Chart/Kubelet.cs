@@ -48,7 +48,7 @@ internal sealed class Kubelet : IAsyncDisposable
         return Task.CompletedTask;
     });
 
-    public override string ToString() => $"{_running.Exception}{_lastRejection}\n{string.Concat(_all.Select(pod => $"--- {pod.Name}\n{pod.Said}"))}";
+    public override string ToString() => $"{_running.Exception}{_lastRejection}\n{string.Concat(_all.Select(pod => $"--- {pod.Name}\n{pod.Output}"))}";
 
     public async ValueTask DisposeAsync()
     {

@@ -33,7 +33,7 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
     public bool IsLeaving => _isLeaving;
 
     /// <summary>The output of all the pod's processes.</summary>
-    public string Said => string.Concat(_processes.Select(process => process.Said));
+    public string Output => string.Concat(_processes.Select(process => process.Output));
 
     private string Path => $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}/pods/{Name}";
 

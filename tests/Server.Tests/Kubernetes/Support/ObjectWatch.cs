@@ -45,8 +45,8 @@ internal sealed class ObjectWatch : IAsyncDisposable
         using StreamReader lines = new(events);
         while (await lines.ReadLineAsync(_stop.Token) is { } line)
         {
-            JsonNode told = JsonNode.Parse(line)!, item = told["object"]!;
-            string type = (string)told["type"]!;
+            JsonNode reported = JsonNode.Parse(line)!, item = reported["object"]!;
+            string type = (string)reported["type"]!;
             if (type == "ERROR") return item;
             _changes.Enqueue(new Change(type, item.Name(), item.Version()));
         }

@@ -30,7 +30,7 @@ internal sealed class StoreNodes(Credentials credentials) : IDisposable
         foreach (int node in nodes)
         {
             await Eventually.HoldsAsync(
-                async () => (await RunAsync([Urls[node - 1]], "get", "never written")).ExitCode == Server.CommandLine.ExitCode.No, () => this[node].Said);
+                async () => (await RunAsync([Urls[node - 1]], "get", "never written")).ExitCode == Server.CommandLine.ExitCode.No, () => this[node].Output);
         }
     }
 

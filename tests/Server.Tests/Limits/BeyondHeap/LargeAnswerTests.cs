@@ -144,7 +144,7 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
             }));
         }));
 
-        Assert.DoesNotContain("OutOfMemory", store.Cluster[1].Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("OutOfMemory", store.Cluster[1].Output, StringComparison.Ordinal);
     }
 
     [Fact]

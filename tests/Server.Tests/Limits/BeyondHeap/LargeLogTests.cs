@@ -19,10 +19,10 @@ public sealed class LargeLogTests
 
         await cluster[1].KillAsync();
 
-        string said = await RunAsync([.. WithHeapOf(48), RealNode.Executable, "wal", "inspect", cluster.DataOf(1)]);
+        string output = await RunAsync([.. WithHeapOf(48), RealNode.Executable, "wal", "inspect", cluster.DataOf(1)]);
 
-        Assert.Contains(KeyOf(79), said, StringComparison.Ordinal);
-        Assert.Contains("entries 1 to ", said, StringComparison.Ordinal);
+        Assert.Contains(KeyOf(79), output, StringComparison.Ordinal);
+        Assert.Contains("entries 1 to ", output, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -28,8 +28,8 @@ public class LargeStore : IAsyncLifetime
     internal static async Task<string> RunAsync(params string[] command)
     {
         using RealNode program = RealNode.Run(command);
-        Assert.True(await program.WaitForExitAsync() == 0, program.Said);
-        return program.Said;
+        Assert.True(await program.WaitForExitAsync() == 0, program.Output);
+        return program.Output;
     }
 
     public async Task InitializeAsync()

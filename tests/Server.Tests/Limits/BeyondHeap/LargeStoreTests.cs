@@ -24,10 +24,10 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
         long bytes = 0;
 
         await foreach (SnapshotResponse part in backup.ResponseStream.ReadAllAsync()) bytes += part.Blob.Length;
-        string said = await RunAsync([.. Command, "snapshot", "save", Path.Combine(directory.Path, "backup"), "--endpoints", store.Cluster.Endpoints]);
+        string output = await RunAsync([.. Command, "snapshot", "save", Path.Combine(directory.Path, "backup"), "--endpoints", store.Cluster.Endpoints]);
 
         Assert.True(bytes > Keys * ValueBytes);
-        Assert.Contains("saved everything", said, StringComparison.Ordinal);
+        Assert.Contains("saved everything", output, StringComparison.Ordinal);
         Assert.Equal((await maintenance.HashAsync(new HashRequest())).Hash, (await maintenance.HashKVAsync(new HashKVRequest())).Hash);
         Assert.True((await maintenance.StatusAsync(new StatusRequest())).DbSize > Keys * ValueBytes);
     }
@@ -39,9 +39,9 @@ public sealed class LargeStoreTests(LargeStore store) : IClassFixture<LargeStore
         using ScratchDirectory directory = new();
         string backup = Path.Combine(directory.Path, "etcd.snap");
 
-        string said = await RunAsync([.. Command, "import", "--from-etcd", store.Cluster.Endpoints, backup]);
+        string output = await RunAsync([.. Command, "import", "--from-etcd", store.Cluster.Endpoints, backup]);
 
-        Assert.Contains($"imported {Keys + 1} keys", said, StringComparison.Ordinal);
+        Assert.Contains($"imported {Keys + 1} keys", output, StringComparison.Ordinal);
         Assert.Equal([backup], Directory.GetFileSystemEntries(directory.Path));
     }
 

@@ -47,6 +47,6 @@ public sealed class FailedRecoverTests
     private static async Task AssertFailsAsync(RealNode recover, params string[] parts)
     {
         Assert.NotEqual(ExitCode.Done, await recover.WaitForExitAsync());
-        foreach (string part in parts) await recover.UntilSaidAsync(part);
+        foreach (string part in parts) await recover.UntilOutputContainsAsync(part);
     }
 }

@@ -48,7 +48,7 @@ public sealed class LastCopyTests
         for (int node = 1; node <= 3; node++) await File.WriteAllBytesAsync(Path.Combine(cluster.DataOf(node), UnsyncedLossMarker.Name), []);
         cluster.Start(1);
         cluster.Start(2);
-        await cluster[1].UntilSaidAsync("majority of the voters have lost");
+        await cluster[1].UntilOutputContainsAsync("majority of the voters have lost");
         cluster.Start(3);
 
         Assert.Equal("1", (await cluster.Run("get", "first")).Out.TrimEnd());
@@ -68,7 +68,7 @@ public sealed class LastCopyTests
         Directory.Move(data, data + "-newest");
         Directory.Move(data + "-old", data);
         cluster.Start(3);
-        await cluster[3].UntilSaidAsync("data directory is an outdated copy");
+        await cluster[3].UntilOutputContainsAsync("data directory is an outdated copy");
 
         await cluster[3].TerminateAsync();
         Directory.Delete(data, recursive: true);

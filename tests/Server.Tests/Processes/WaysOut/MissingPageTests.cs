@@ -18,12 +18,12 @@ public sealed class MissingPageTests
         string[][] pagesLeft = [.. nodes.Select(node => FilesOf(cluster, node, "*.page"))];
 
         StartAll(cluster);
-        foreach (int node in nodes) await cluster[node].UntilSaidAsync("majority of the voters have lost");
+        foreach (int node in nodes) await cluster[node].UntilOutputContainsAsync("majority of the voters have lost");
         Session preview = await AcceptLossAsync(cluster, 1, "--dry-run");
         Session rejected = await AcceptLossAsync(cluster, 1, "--yes");
         await KillAllAsync(cluster);
 
-        Assert.Contains(Path.GetFileName(pages[0]), cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFileName(pages[0]), cluster[1].Output, StringComparison.Ordinal);
         Assert.Equal((0, 1), (preview.ExitCode, rejected.ExitCode));
         Assert.Contains("every key is lost", preview.Out, StringComparison.Ordinal);
         Assert.All(["put intact copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, rejected.Error, StringComparison.Ordinal));
@@ -49,7 +49,7 @@ public sealed class MissingPageTests
         await KillAllAsync(cluster);
         foreach (int node in (int[])[1, 2]) File.Delete(PageWith(cluster, node, ValueOf(0)));
         StartAll(cluster);
-        foreach (int node in (int[])[1, 2]) await cluster[node].UntilSaidAsync("majority of the voters have lost");
+        foreach (int node in (int[])[1, 2]) await cluster[node].UntilOutputContainsAsync("majority of the voters have lost");
 
         foreach (int node in (int[])[1, 2])
         {
@@ -78,7 +78,7 @@ public sealed class MissingPageTests
         cluster.Start(2);
 
         await RealCluster.UntilAsync(() => HasValueAsync(2, 1));
-        await cluster[2].UntilSaidAsync($"its key is {KeyOf(1)}");
+        await cluster[2].UntilOutputContainsAsync($"its key is {KeyOf(1)}");
 
         async Task<bool> HasValueAsync(int node, int number) =>
             (await Session.Run("get", KeyOf(number), "--consistency", "eventual", "--endpoints", cluster.Addresses[node - 1])).Out.TrimEnd() == ValueOf(number);
@@ -110,7 +110,7 @@ public sealed class MissingPageTests
         {
             cluster.Start(1);
             Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-            Assert.All([$"{Path.GetFileName(page)} {why}", "--salvage"], part => Assert.Contains(part, cluster[1].Said, StringComparison.Ordinal));
+            Assert.All([$"{Path.GetFileName(page)} {why}", "--salvage"], part => Assert.Contains(part, cluster[1].Output, StringComparison.Ordinal));
         }
     }
 
@@ -160,10 +160,10 @@ public sealed class MissingPageTests
     }
 
     private static Task<Session> AcceptLossAsync(RealCluster cluster, int node, params string[] flags) =>
-        UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}"]);
+        UntilAcceptedAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}"]);
 
     /// <summary>Retries an admin request that the node rejects until every member has responded to that node.</summary>
-    private static async Task<Session> UntilHeardAsync(string[] arguments)
+    private static async Task<Session> UntilAcceptedAsync(string[] arguments)
     {
         Session? response = null;
         await RealCluster.UntilAsync(async () => !(response = await Session.Run(arguments)).Error.Contains("has not responded since", StringComparison.Ordinal));

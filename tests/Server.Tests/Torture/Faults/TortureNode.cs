@@ -93,7 +93,7 @@ internal sealed class TortureNode : IDisposable
     {
         lock (_gate)
         {
-            if (_process is { HasExited: true, Said: var said }) throw new FindingException($"node {Id} has ended by itself: …{said[Math.Max(0, said.Length - 2000)..]}");
+            if (_process is { HasExited: true, Output: var reported }) throw new FindingException($"node {Id} has ended by itself: …{reported[Math.Max(0, reported.Length - 2000)..]}");
         }
     }
 
@@ -138,5 +138,5 @@ internal sealed class TortureNode : IDisposable
         }
     }
 
-    private void KeepOutput(RealNode process) => File.AppendAllText(Path.Combine(_directory, $"node{Id}.log"), $"{process.Said}--- the process ends here\n");
+    private void KeepOutput(RealNode process) => File.AppendAllText(Path.Combine(_directory, $"node{Id}.log"), $"{process.Output}--- the process ends here\n");
 }

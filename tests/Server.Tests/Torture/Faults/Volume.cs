@@ -22,7 +22,7 @@ internal sealed class Volume : IDisposable
 
     public string Path { get; }
 
-    public Task UntilMountedAsync() => _keeper?.UntilSaidAsync("mounted") ?? Task.CompletedTask;
+    public Task UntilMountedAsync() => _keeper?.UntilOutputContainsAsync("mounted") ?? Task.CompletedTask;
 
     public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_keeper!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -34,9 +34,9 @@ internal sealed class SnapshotFileProperty
     {
         _machine = new PieceMachine(hasDigest: random.Chance(0.7));
         _flaw = random.Chance(0.55) ? Flaw.None : (Flaw)random.Between((int)Flaw.OtherVersion, (int)Flaw.LongEnd);
-        LogPosition said = _flaw == Flaw.OtherPosition ? random.OneOf(new LogPosition(2, 17), new LogPosition(3, 18), LogPosition.Origin) : _last;
+        LogPosition reported = _flaw == Flaw.OtherPosition ? random.OneOf(new LogPosition(2, 17), new LogPosition(3, 18), LogPosition.Origin) : _last;
         int level = FeatureLevel.Newest.Value + (_flaw == Flaw.NewerLevel ? 1 : 0);
-        _image = new SnapshotImage(said, level, _flaw == Flaw.OtherVersion ? random.OneOf(3, 4) : 2, _flaw == Flaw.OtherMark ? '2' : '1');
+        _image = new SnapshotImage(reported, level, _flaw == Flaw.OtherVersion ? random.OneOf(3, 4) : 2, _flaw == Flaw.OtherMark ? '2' : '1');
         _parts[0].IsRejected = _flaw is Flaw.OtherVersion or Flaw.NewerLevel;
         _parts[0].IsMalformed = _flaw == Flaw.OtherMark;
         _random = random;

@@ -13,10 +13,10 @@ internal static class VerifierModel
     public static void Check(byte[] bytes, ref DeterministicRandom random)
     {
         List<SnapshotChunkFound> chunks = [];
-        List<SnapshotChunkFound> told = [];
+        List<SnapshotChunkFound> reported = [];
         List<string> flaws = [];
         if (Read(bytes, chunks, flaws) is { } lastFlaw) flaws.Add(lastFlaw);
-        var verifier = new SnapshotVerifier((in chunk, _) => told.Add(chunk));
+        var verifier = new SnapshotVerifier((in chunk, _) => reported.Add(chunk));
         try
         {
             for (int at = 0, count; at < bytes.Length; at += count)
@@ -32,7 +32,7 @@ internal static class VerifierModel
         }
 
         verifier.Complete();
-        Promise.Holds(told.SequenceEqual(chunks), "the verifier tells each chunk");
+        Promise.Holds(reported.SequenceEqual(chunks), "the verifier tells each chunk");
         bool isSame = verifier.Damage.Count == flaws.Count
             && flaws.Zip(verifier.Damage).All(pair => pair.Second.Contains(pair.First, StringComparison.Ordinal));
         if (!isSame) Promise.Same(string.Join("; ", verifier.Damage), string.Join("; ", flaws), "what the verifier says");

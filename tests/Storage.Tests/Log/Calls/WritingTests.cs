@@ -175,9 +175,9 @@ public sealed class WritingTests : IDisposable
     {
         _bench.Begin(1);
         _bench.Commit(new PersistBatch { DropBefore = 2, TruncateFrom = 2, Recovery = RecoveryReason.Damaged });
-        List<(long, long, string, RecoveryReason?, string)> told = [];
+        List<(long, long, string, RecoveryReason?, string)> reported = [];
         LogInspection.Read(_bench.Disk, (in LoggedRecord record) =>
-            told.Add((record.Offset, record.Length, Convert.ToHexString(record.Payload), record.Recovery, record.Describe())));
+            reported.Add((record.Offset, record.Length, Convert.ToHexString(record.Payload), record.Recovery, record.Describe())));
         Assert.Equal(
             [
                 (512, 88, Convert.ToHexString(StorageUnderTest.MakeEntry(1, 1, 40).Payload.Span), null, ""),
@@ -185,7 +185,7 @@ public sealed class WritingTests : IDisposable
                 (648, 48, "", null, "entries from 2 onward are truncated"),
                 (696, 48, "", RecoveryReason.Damaged, "all acknowledged entries are fsynced; recovering: Damaged"),
             ],
-            told);
+            reported);
     }
 
     public void Dispose() => _bench.Dispose();

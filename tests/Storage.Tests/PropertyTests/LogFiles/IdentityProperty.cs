@@ -125,10 +125,10 @@ internal sealed class IdentityProperty : IDisposable
         before.AsSpan(PastAt, PastLives.Bytes - 4).CopyTo(due.AsSpan(PastAt + 4));
         uint starts = U32(before, StartsAt) + 1;
         due = With(With(With(due, PastAt, U32(before, NonceAt)), StartsAt, starts), NonceAt, nonce);
-        var told = new DirectoryLife(
+        var reported = new DirectoryLife(
             new NodeIdentity(IdentityOf(due)), new Incarnation(starts, nonce), PastLives.Read(due.AsSpan(PastAt)), U32(due, InLogAt), isRepaired,
             U32(due, ProtectsAt));
-        if (incarnation != told) throw Broken($"begins {incarnation}; it is to begin {told}");
+        if (incarnation != reported) throw Broken($"begins {incarnation}; it is to begin {reported}");
         CheckDurable(due);
         for (long left = _random.Next(3); left > 0; left--)
         {

@@ -48,9 +48,9 @@ internal static class SegmentFilesProperty
         disk.Delete(gone);
         List<ScrubStep> steps = [];
         while (steps is not [.., { EndsPass: true }] && steps.Count < 100) steps.Add(log.Scrub(dice.OneOf(512, 1 << 20)));
-        bool isTold = steps.FindAll(step => step.Damage.Length > 0) is [var told]
-            && told.Damage == $"{gone} is corrupted at its beginning: the file is missing" && told.DropThrough == highest;
-        if (!isTold || !steps[^1].EndsPass || disk.Exists(gone))
+        bool isReported = steps.FindAll(step => step.Damage.Length > 0) is [var reported]
+            && reported.Damage == $"{gone} is corrupted at its beginning: the file is missing" && reported.DropThrough == highest;
+        if (!isReported || !steps[^1].EndsPass || disk.Exists(gone))
             throw new XunitException($"{gone} with entries up to {highest} is gone, and a pass says {string.Join("; ", steps)}");
     }
 
@@ -83,10 +83,10 @@ internal static class SegmentFilesProperty
             foreach (string dropped in SegmentsOn(disk).Except(needed)) disk.Delete(dropped);
         }
 
-        long lastTold = 0;
-        LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastTold = record.IsEntry ? record.Position.Index : lastTold);
+        long lastReported = 0;
+        LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastReported = record.IsEntry ? record.Position.Index : lastReported);
         bool isRejected = found.Damage.Contains($"contains entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
-        bool isRight = forged == entries[^1] ? isRejected && lastTold == index : !isRejected && lastTold == covered + 3 && found.Segments.SequenceEqual(needed);
+        bool isRight = forged == entries[^1] ? isRejected && lastReported == index : !isRejected && lastReported == covered + 3 && found.Segments.SequenceEqual(needed);
         if (!isRight) throw new XunitException($"a log needs {string.Join(", ", needed)}, {forged} is forged, and an inspection shows {found}");
     }
 }

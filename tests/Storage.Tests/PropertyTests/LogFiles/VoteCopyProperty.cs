@@ -52,25 +52,25 @@ internal sealed class VoteCopyProperty : IDisposable
 
     private static XunitException Broken(string what) => new($"the copy of a vote {what}");
 
-    private static void Encode(Span<byte> half, long version, VoteCopy says)
+    private static void Encode(Span<byte> half, long version, VoteCopy content)
     {
         half.Clear();
         "DENGDHST"u8.CopyTo(half);
         BitConverter.TryWriteBytes(half[8..], version);
-        BitConverter.TryWriteBytes(half[16..], says.Vote.Term);
-        BitConverter.TryWriteBytes(half[24..], says.Vote.VotedFor.Value);
-        half[28] = says.Standing;
-        BitConverter.TryWriteBytes(half[32..], says.Reach);
-        BitConverter.TryWriteBytes(half[40..], says.Owner);
-        BitConverter.TryWriteBytes(half[48..], says.Life);
-        BitConverter.TryWriteBytes(half[56..], says.Committed);
-        Seal(half, says.Committed > 0);
+        BitConverter.TryWriteBytes(half[16..], content.Vote.Term);
+        BitConverter.TryWriteBytes(half[24..], content.Vote.VotedFor.Value);
+        half[28] = content.Standing;
+        BitConverter.TryWriteBytes(half[32..], content.Reach);
+        BitConverter.TryWriteBytes(half[40..], content.Owner);
+        BitConverter.TryWriteBytes(half[48..], content.Life);
+        BitConverter.TryWriteBytes(half[56..], content.Committed);
+        Seal(half, content.Committed > 0);
     }
 
-    private static void Seal(Span<byte> half, bool tellsCommitted)
+    private static void Seal(Span<byte> half, bool recordsCommitted)
     {
         BitConverter.TryWriteBytes(half[52..], Crc32C.Compute(half[..52]));
-        if (tellsCommitted) BitConverter.TryWriteBytes(half[64..], Crc32C.Compute(half[..64]));
+        if (recordsCommitted) BitConverter.TryWriteBytes(half[64..], Crc32C.Compute(half[..64]));
     }
 
     private void Count(DiskOperation operation, DiskFaultKind fault)
@@ -94,16 +94,16 @@ internal sealed class VoteCopyProperty : IDisposable
         for (int i = 0; i < length; i++)
         {
             if (i % 2 == 0 || _random.Chance(0.3)) half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), GenerateContent());
-            if (half.Says.Life % 10 == 0) half = half with { Says = half.Says with { Reach = LostReach } };
-            halves[i] = half with { Says = half.Says with { Committed = i % 2 * half.Says.Committed } };
+            if (half.Content.Life % 10 == 0) half = half with { Content = half.Content with { Reach = LostReach } };
+            halves[i] = half with { Content = half.Content with { Committed = i % 2 * half.Content.Committed } };
             Span<byte> target = bytes.AsSpan(i * HalfBytes, HalfBytes);
-            Encode(target, half.Version, halves[i]!.Value.Says);
+            Encode(target, half.Version, halves[i]!.Value.Content);
             if (_random.Chance(0.7)) continue;
             long flaw = _random.Next(5);
-            if (flaw == 0 && i % 2 == 0) Encode(target, half.Version, half.Says with { Committed = 1 });
+            if (flaw == 0 && i % 2 == 0) Encode(target, half.Version, half.Content with { Committed = 1 });
             else if (flaw <= 1) target.Clear();
             else target[(int)_random.Next(flaw == 2 ? 8 : flaw == 3 ? 68 : HalfBytes)] ^= 4;
-            if (flaw == 2) Seal(target, halves[i]!.Value.Says.Committed > 0);
+            if (flaw == 2) Seal(target, halves[i]!.Value.Content.Committed > 0);
             halves[i] = null;
         }
 
@@ -124,8 +124,8 @@ internal sealed class VoteCopyProperty : IDisposable
         isWhole |= due.Reach == LostReach;
         foreach (Half misplaced in isWhole ? [] : places.Except(readable).OfType<Half>())
         {
-            if (misplaced.Says.Owner == (_owner == 0 ? due.Owner : _owner) && misplaced.Version > version)
-                (version, due) = (misplaced.Version, due with { Vote = misplaced.Says.Vote, Reach = misplaced.Says.Reach });
+            if (misplaced.Content.Owner == (_owner == 0 ? due.Owner : _owner) && misplaced.Version > version)
+                (version, due) = (misplaced.Version, due with { Vote = misplaced.Content.Vote, Reach = misplaced.Content.Reach });
         }
 
         if (!isWhole) due = due with { Standing = 0, Committed = 0 };
@@ -250,7 +250,7 @@ internal sealed class VoteCopyProperty : IDisposable
         }
     }
 
-    private readonly record struct Half(long Version, VoteCopy Says);
+    private readonly record struct Half(long Version, VoteCopy Content);
 
     private sealed class FailingDirectory : IDiskFaults
     {

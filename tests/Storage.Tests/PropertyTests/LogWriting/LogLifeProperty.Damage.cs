@@ -161,11 +161,11 @@ internal sealed partial class LogLifecycleProperty
         }
 
         if (cacheDrops < closed) throw Broken("scrubs a closed segment in the memory of the system, not on the device");
-        if (isAtEase && _corruptedRegions.Find(place => place.Record.Segment >= State.FirstSegment && !IsTold(place.Record.Segment)) is { } missed)
+        if (isAtEase && _corruptedRegions.Find(place => place.Record.Segment >= State.FirstSegment && !IsReported(place.Record.Segment)) is { } missed)
             throw Broken($"has scrubbed everything, and has missed the damage in {missed.Record}");
     }
 
-    private bool IsTold(long segment) => _corruptedRegions.Exists(place => place.IsTold && place.Record.Segment == segment);
+    private bool IsReported(long segment) => _corruptedRegions.Exists(place => place.IsReported && place.Record.Segment == segment);
 
     private void CheckScrubStep(ScrubStep step)
     {
@@ -177,17 +177,17 @@ internal sealed partial class LogLifecycleProperty
         if (step.Damage.Length > 0)
         {
             CorruptedRegion? lost = _corruptedRegions.Find(place => place.IsLost && step.Damage.StartsWith(place.Record.File, StringComparison.Ordinal));
-            if (lost is null || IsTold(lost.Record.Segment)) throw Broken($"tells of damage that there is not, or again: {step.Damage}");
-            lost.IsTold = true;
+            if (lost is null || IsReported(lost.Record.Segment)) throw Broken($"tells of damage that there is not, or again: {step.Damage}");
+            lost.IsReported = true;
         }
 
         if (!IsAtEase) return;
-        int told = step.Repaired.Length == 0 ? 0 : step.Repaired.Split("; ").Length;
-        if (told != Seen.Overwrites || told < repaired.Count) throw Broken($"has put {repaired.Count} places right, and tells of \"{step.Repaired}\"");
+        int reported = step.Repaired.Length == 0 ? 0 : step.Repaired.Split("; ").Length;
+        if (reported != Seen.Overwrites || reported < repaired.Count) throw Broken($"has put {repaired.Count} places right, and tells of \"{step.Repaired}\"");
         if (_mayKeepMore) return;
         if (_journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop) is { } drop && drop.Term == drop.Before.FirstSegment)
             throw Broken($"writes {drop} for its scrub, which gives up nothing");
-        long last = _corruptedRegions.Where(place => place.IsTold).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
+        long last = _corruptedRegions.Where(place => place.IsReported).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
         if (HasTie && _tie.From <= last && _tie.Through != NotClosed) last = Math.Max(last, _tie.Through);
         long highest = State.Entries.LastOrDefault(entry => entry.Segment <= last)?.Index ?? 0;
         bool mayStay = last < _journal.Last.Segment && (highest > 0 || (HasTie && _tie.From <= last && _tie.Through == NotClosed));
@@ -223,6 +223,6 @@ internal sealed partial class LogLifecycleProperty
         /// <summary>Whether the record cannot be repaired.</summary>
         public bool IsLost => isLost;
 
-        public bool IsTold { get; set; }
+        public bool IsReported { get; set; }
     }
 }

@@ -88,7 +88,7 @@ internal sealed partial class LogLifecycleProperty
         if ((found.Recovery, State.Recovery, found.Damage.Length > 0, found.IsNew) != (reason, reason, isCorrupted, isNew))
             throw Broken($"starts with {found}; it is to be {(isNew ? "new" : "old")}, {(isCorrupted ? "damaged" : "sound")}, with recovery {reason}");
         CheckContent(found, entries);
-        if (copy is { } said) CheckTrustInCopy(found, said, before, isCorrupted, mayHaveLost);
+        if (copy is { } reported) CheckTrustInCopy(found, reported, before, isCorrupted, mayHaveLost);
         CheckStartupWrites(before, corruption, isCorrupted);
         (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
         _standing = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
@@ -109,13 +109,13 @@ internal sealed partial class LogLifecycleProperty
     }
 
     /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
-    private void CheckTrustInCopy(LogRecovery found, VoteCopy said, LogState before, bool isCorrupted, bool mayHaveLost)
+    private void CheckTrustInCopy(LogRecovery found, VoteCopy reported, LogState before, bool isCorrupted, bool mayHaveLost)
     {
-        long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(said.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
-        bool isInMemory = said.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
-        bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : said.Standing != VoteCopy.Incomplete;
+        long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(reported.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
+        bool isInMemory = reported.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
+        bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : reported.Standing != VoteCopy.Incomplete;
         if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))
-            throw Broken($"has {said}, and starts with {found}");
+            throw Broken($"has {reported}, and starts with {found}");
     }
 
     private void CheckStartupWrites(LogState before, Corruption corruption, bool isCorrupted)

@@ -101,7 +101,7 @@ internal sealed partial class LogLifecycleProperty
         }
 
         int count = CheckRecordsOf(batch);
-        if (leavesStanding && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyTellsCommitted())))
+        if (leavesStanding && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyRecordsCommitted())))
             throw Broken("gives up what peers could fill, or begins a recovery, and its copy does not say so durably (Y5, D11)");
         if (batch.DropBefore is { } index) CheckDropped(index, isAlone: count == 0);
         else if (count > 0) CheckCost(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
@@ -114,7 +114,7 @@ internal sealed partial class LogLifecycleProperty
         return outcome;
     }
 
-    private bool CopyTellsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
+    private bool CopyRecordsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
 
     /// <returns>The number of records in the batch, excluding its drop record.</returns>
     private int CheckRecordsOf(PersistBatch batch)
@@ -186,11 +186,11 @@ internal sealed partial class LogLifecycleProperty
     private void CheckCopy()
     {
         if (_watch.IsCopyInDoubt || Seen.IsCopyRejected) return;
-        VoteCopy said = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
-        byte standing = State.Recovery != RecoveryReason.None ? _standing ?? said.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
-        long committed = said.Committed == _committed.Low ? _committed.Low : _committed.High;
+        VoteCopy reported = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
+        byte standing = State.Recovery != RecoveryReason.None ? _standing ?? reported.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
+        long committed = reported.Committed == _committed.Low ? _committed.Low : _committed.High;
         var due = new VoteCopy(State.Vote, standing, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
-        if (said != due) throw Broken($"has synced, and its copy says {said}; it is to say {due}");
+        if (reported != due) throw Broken($"has synced, and its copy says {reported}; it is to say {due}");
         if (due.Reach - _watch.DurableReach >= UnsyncedReachBytes) throw Broken("is durable for a MiB more than its copy says durably (D10)");
     }
 

@@ -50,8 +50,8 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(true, 2, typeof(StorageDamagedException))]
     public void A_wrong_digest_is_corruption_only_after_a_guessed_repair_and_a_correct_one_confirms_the_repair(bool isFlipped, byte digest, Type? failure)
     {
-        byte[] says = [.. new byte[8], digest, .. new byte[23]];
-        Put(Name(10), Encode(At(10), [(SnapshotSection.State, new byte[5000]), (SnapshotSection.State, [1]), (SnapshotSection.Digest, says)], out _));
+        byte[] content = [.. new byte[8], digest, .. new byte[23]];
+        Put(Name(10), Encode(At(10), [(SnapshotSection.State, new byte[5000]), (SnapshotSection.State, [1]), (SnapshotSection.Digest, content)], out _));
         if (isFlipped) Disk.FlipBit(Name(10), 100, 0);
         Assert.Equal(failure, Record.Exception(() => Files.Load(Files.Open(), Restore()))?.GetType());
     }

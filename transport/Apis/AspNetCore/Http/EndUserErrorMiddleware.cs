@@ -18,7 +18,7 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         }
     }
 
-    private static string Told(int status) => status switch
+    private static string PublicMessageFor(int status) => status switch
     {
         StatusCodes.Status429TooManyRequests => "Too many requests are waiting. Try again in a moment.",
         StatusCodes.Status503ServiceUnavailable => "The service is not available at the moment. Try again later.",
@@ -37,6 +37,6 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         // The end user would mistake these codes for a problem with their own credentials.
         if (whole.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) whole = new ApiError(StatusCodes.Status500InternalServerError, "internal", whole.Message);
         bool isVisitors = error is InvalidRequestException { IsConfidential: false } && whole.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
-        return showsDetails || isVisitors ? whole : whole with { Message = Told(whole.Status), Leader = null };
+        return showsDetails || isVisitors ? whole : whole with { Message = PublicMessageFor(whole.Status), Leader = null };
     }
 }

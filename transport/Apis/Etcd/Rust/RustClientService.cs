@@ -78,12 +78,12 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     {
         ClusterView view = node.Enter(context).View;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
-        long told = -1;
+        long reported = -1;
         await foreach (IReadOnlyList<MemberDescription> _ in view.MembershipChanges.WithCancellation(ending.Token).ConfigureAwait(false))
         {
             (IReadOnlyList<EngineMember> members, long index) = await view.GetCommittedMembersAsync(ending.Token).ConfigureAwait(false);
-            if (index <= told) continue;
-            MembershipSnapshot snapshot = new() { CommittedIndex = (ulong)(told = index) };
+            if (index <= reported) continue;
+            MembershipSnapshot snapshot = new() { CommittedIndex = (ulong)(reported = index) };
             foreach (EngineMember member in members) (member.IsVoter ? snapshot.Members : snapshot.Learners).Add(member.Id);
             await responseStream.WriteAsync(snapshot, ending.Token).ConfigureAwait(false);
         }

@@ -20,11 +20,11 @@ internal sealed class HealthService(EtcdNode node) : Health.HealthBase
 
     public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        for (ServingStatus told = ServingStatus.Unknown; ; await Task.Delay(LookInterval, context.CancellationToken).ConfigureAwait(false))
+        for (ServingStatus reported = ServingStatus.Unknown; ; await Task.Delay(LookInterval, context.CancellationToken).ConfigureAwait(false))
         {
             bool isLast = node.Stopping.IsCancellationRequested;
             ServingStatus status = request.Service.Length == 0 ? Current : ServingStatus.ServiceUnknown;
-            if (status != told) await responseStream.WriteAsync(new HealthCheckResponse { Status = told = status }).ConfigureAwait(false);
+            if (status != reported) await responseStream.WriteAsync(new HealthCheckResponse { Status = reported = status }).ConfigureAwait(false);
             if (isLast) return;
         }
     }

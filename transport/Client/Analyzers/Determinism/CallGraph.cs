@@ -90,9 +90,9 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         fields.OnRead(reference.Member);
 
         // A void call, such as one to a metrics class, takes no data out of its object.
-        bool isOnlyTold = reference.Parent is IInvocationOperation { TargetMethod: { ReturnsVoid: true, MethodKind: MethodKind.Ordinary } method }
+        bool isOnlyNotified = reference.Parent is IInvocationOperation { TargetMethod: { ReturnsVoid: true, MethodKind: MethodKind.Ordinary } method }
             && !method.TakesContext();
-        return !isOnlyTold && fields.Check(reference) is null ? [reference.Member] : [];
+        return !isOnlyNotified && fields.Check(reference) is null ? [reference.Member] : [];
     }
 
     private IEnumerable<ISymbol> Accessors(IPropertyReferenceOperation reference)

@@ -165,7 +165,7 @@ internal sealed class NodeBuilder
     }
 
     private PeerNetwork BuildNetwork(HandshakeIdentity identity, TransportOptions transport, EngineObserver observer) =>
-        new(identity, transport, observer, _fatal.Report, (peer, said) => _loop.Value.PostGreeting(peer, said))
+        new(identity, transport, observer, _fatal.Report, (peer, stamp) => _loop.Value.PostGreeting(peer, stamp))
         {
             Adopt = stream => _loop.Value.Adopt(stream, isPeer: true),
         };
@@ -246,7 +246,7 @@ internal sealed class NodeBuilder
         Observer = observer,
         OnFatal = _fatal.Report,
         OnPeerSeen = _network.Value.OnPeerSeen,
-        OnPeerHeard = _network.Value.OnPeerHeard,
+        OnPeerMessage = _network.Value.OnPeerMessage,
         HttpConnections = Services.HttpConnections,
         HttpsConnections = Services.HttpsConnections,
         ServesHttp2 = Services.ServesHttp2,

@@ -11,15 +11,15 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
-    private long _toldIndex = startIndex;
-    private long _toldRejections;
+    private long _loggedIndex = startIndex;
+    private long _loggedRejections;
     private TimeSpan _silentUntil = TimeSpan.MinValue;
 
     public void Check(LoopCounters counters, TimeSpan now)
     {
         (long index, long rejections) = (counters[NodeNumber.StoreQuotaRejectionIndex], counters[NodeNumber.MemoryRejections]);
-        (bool byQuota, bool byMemory) = (index > _toldIndex, rejections > _toldRejections);
-        (_toldIndex, _toldRejections) = (Math.Max(index, _toldIndex), rejections);
+        (bool byQuota, bool byMemory) = (index > _loggedIndex, rejections > _loggedRejections);
+        (_loggedIndex, _loggedRejections) = (Math.Max(index, _loggedIndex), rejections);
         if (!(byQuota || byMemory) || now < _silentUntil) return;
         _silentUntil = now + Pause;
         if (byQuota) Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);

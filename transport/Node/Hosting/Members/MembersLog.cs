@@ -29,8 +29,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly Throttle<NodeId> _empty = new(TimeSpan.FromMinutes(1));
     private readonly LevelLog _levels = new(self, loggers);
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
-    private bool _isToldOfGrowth;
-    private bool _isRelianceTold;
+    private bool _isGrowthLogged;
+    private bool _isRelianceLogged;
     private string? _witnessWarning;
     private long _term;
     private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
@@ -125,8 +125,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         };
         if (happened.Stage == WitnessStage.Ahead) _whyNotJoined = text;
         bool isRelieved = happened.Stage == WitnessStage.Relieved;
-        if (isRelieved ? !_isRelianceTold : !_witnessed.IsDue(happened.Stage, _clock.Now, out _)) return;
-        _isRelianceTold = happened.Stage == WitnessStage.ReliedOn;
+        if (isRelieved ? !_isRelianceLogged : !_witnessed.IsDue(happened.Stage, _clock.Now, out _)) return;
+        _isRelianceLogged = happened.Stage == WitnessStage.ReliedOn;
         OfWitness(_engine, isRelieved ? LogLevel.Information : LogLevel.Warning, self.Value, text);
     }
 
@@ -154,8 +154,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     private void WarnIfGrown(Membership members)
     {
-        if (_isToldOfGrowth || !listed.IsAlone(self) || members.IsAlone(self)) return;
-        _isToldOfGrowth = true;
+        if (_isGrowthLogged || !listed.IsAlone(self) || members.IsAlone(self)) return;
+        _isGrowthLogged = true;
         Grown(_engine, self.Value);
     }
 

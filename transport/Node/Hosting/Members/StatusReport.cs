@@ -71,7 +71,7 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
         }
 
         bool isSilent = now - progress?.LastContact >= TimeSpan.FromMilliseconds(context.Options.Election.ElectionTimeoutMaxMs) || raft.IsSilent(id, now);
-        bool isHeard = isSelf || (network.IsConnected(id) && !isSilent);
+        bool isReachable = isSelf || (network.IsConnected(id) && !isSilent);
         bool hasDigest = (node.TryGetReportedDigest(id, out long digestIndex, out ulong digest) && progress is not { IsReplaced: true }) || isSelf;
         if (isSelf) (digestIndex, digest) = (node.AppliedIndex, node.Digest);
         long? match = isSelf ? raft.DurableIndex : progress?.Match;
@@ -80,7 +80,7 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
         {
             Id = id.Value,
             Address = member.Address ?? addresses.AddressOf(id),
-            Role = id == raft.Leader ? NodeRole.Leader : !isHeard ? NodeRole.Unknown : member.IsWitness ? NodeRole.Witness
+            Role = id == raft.Leader ? NodeRole.Leader : !isReachable ? NodeRole.Unknown : member.IsWitness ? NodeRole.Witness
                 : isSelf && raft.Role != Role.Follower ? NodeRole.Candidate
                 : member.Role == MembershipRole.Learner ? NodeRole.Learner : NodeRole.Follower,
             Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
@@ -88,7 +88,7 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
             Problem = progress switch
             {
                 { IsReplaced: true } => EngineMember.Replaced,
-                _ when !isHeard => EngineMember.Unreachable,
+                _ when !isReachable => EngineMember.Unreachable,
                 _ when raft.IsWiped(id) => EngineMember.Replaced,
                 { IsAbandoned: true } => "abandoned",
                 { Recovery: not null } => "recovering",
@@ -97,11 +97,11 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
                 _ when raft.CommitIndex - progress?.Match > context.Options.Promotion.LearnerCatchupThreshold => "lagging",
                 _ => null,
             },
-            CatchUpStage = isHeard && progress is not null ? NameOf(progress.Stage) : null,
+            CatchUpStage = isReachable && progress is not null ? NameOf(progress.Stage) : null,
             Preference = NameOf(preference),
             PreferenceDelay = delay,
             LastHeard = now - progress?.HeardAt,
-            RoundTrip = isHeard ? progress?.RoundTrip : null,
+            RoundTrip = isReachable ? progress?.RoundTrip : null,
             MatchIndex = match,
             Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,
             Digest = hasDigest ? digest : null,

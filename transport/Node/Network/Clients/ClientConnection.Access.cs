@@ -203,6 +203,6 @@ internal sealed partial class ClientConnection
     {
         _wasRejectedByLog = true;
         _ = _service.Access.Reject(Caller, accessResult, StoreRequest.Command(default));
-        return SpeaksStore ? status : CommandStatus.Malformed;
+        return SupportsStore ? status : CommandStatus.Malformed;
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class ClientConnection
 {
     private const int RecordHeaderBytes = 16;
 
-    private MemberEndpoint[]? _toldMembers;
+    private MemberEndpoint[]? _reportedMembers;
     private long _responseShare;
 
     private readonly Lock _readsGate = new();
@@ -134,11 +134,11 @@ internal sealed partial class ClientConnection
     private FrameBuffer Gather(out int responseCount)
     {
         FrameBuffer frames = _responses.Take(out responseCount);
-        if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
-            MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
+        if (_watchesMembers && _services.Members.Current is var members && members != _reportedMembers)
+            MessageEncoder.Write(frames, new ClientMembers(_reportedMembers = members));
 
         // An accepted data loss closes no connection, so notify the client, whose leases must not outlive the loss.
-        if (SpeaksStore && History() is var history && history != ReportedHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
+        if (SupportsStore && History() is var history && history != ReportedHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
 
         // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;
@@ -200,7 +200,7 @@ internal sealed partial class ClientConnection
 
     private void WriteFailure(FrameBuffer frames, ReadForm read, ReadStatus status)
     {
-        if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
+        if (!SupportsStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
         if (KnowsCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
             MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
         else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
@@ -237,7 +237,7 @@ internal sealed partial class ClientConnection
         ReadOnlySpan<byte> value = entry.Value.Span;
         if (value.Length > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
         if (!hasCapacity && !TryHoldResponse(value.Length)) return ReadStatus.Overloaded;
-        if (found.HasValue && SpeaksStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
+        if (found.HasValue && SupportsStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
         else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, found.HasValue, entry.Revision), new(value));
         return ReadStatus.Ready;
     }
@@ -248,7 +248,7 @@ internal sealed partial class ClientConnection
         if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
 
         // If the response is too large, fall back to the older format, which can be truncated to fit a small frame.
-        if (SpeaksStore && WriteResponse(frames, id, response, hasCapacity) is not ReadStatus.TooLarge and var status) return status;
+        if (SupportsStore && WriteResponse(frames, id, response, hasCapacity) is not ReadStatus.TooLarge and var status) return status;
         if (!hasCapacity && !TryHoldResponse(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
         foreach (KeyValueEntry entry in page.Entries)

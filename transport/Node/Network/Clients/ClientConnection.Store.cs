@@ -49,7 +49,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     public ResponseMemoryPool? ResponsePool { get; init; }
 
     /// <summary>Whether the client supports queries and watches. False if it uses an older wire version.</summary>
-    public bool SpeaksStore { get; init; }
+    public bool SupportsStore { get; init; }
 
     /// <summary>Whether the client reads the cause of a rejection, which it does from wire version 5 on.</summary>
     public bool KnowsCauses { get; init; }

@@ -176,7 +176,7 @@ internal sealed partial class ClientConnection : IFlushable
         var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
         _memory.Release(ref _requestShare);
-        bool isOfStore = SpeaksStore && kind is MessageKind.ClientQuery or MessageKind.ClientWatch;
+        bool isOfStore = SupportsStore && kind is MessageKind.ClientQuery or MessageKind.ClientWatch;
         if (!isOfStore && kind is not (MessageKind.ClientCommand or MessageKind.ClientGet or MessageKind.ClientScan)) return false;
         using var slow = new CancellationTokenSource(_options.LongFrameTimeout);
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
@@ -216,7 +216,7 @@ internal sealed partial class ClientConnection : IFlushable
     {
         var handler = new RequestHandler(this);
         DecodeError error = MessageDecoder.DecodeClientRequest(frame, ref handler);
-        return error == DecodeError.UnexpectedKind && SpeaksStore ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
+        return error == DecodeError.UnexpectedKind && SupportsStore ? MessageDecoder.DecodeStoreRequest(frame, this) : error;
     }
 
     void ITraceHandler.OnTrace(in ClientTrace message) => Spans?.Next = message;

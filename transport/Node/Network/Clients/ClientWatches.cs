@@ -32,7 +32,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     private readonly ConcurrentDictionary<ulong, Watch> _watches = new();
     private readonly ConcurrentQueue<Output> _queue = new();
     private long _queuedWeight;
-    private HistoryId _toldHistory = history();
+    private HistoryId _reportedHistory = history();
     private volatile ExceptionDispatchInfo? _failure;
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     public delegate ReadStatus BatchWriter(FrameBuffer frames, ulong id, WatchBatch batch);
 
     /// <summary>Whether <see cref="Gather"/> would add anything. Only the writing task uses it.</summary>
-    public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
+    public bool HasOutput => !_queue.IsEmpty || history() != _reportedHistory;
 
     /// <summary>Whether any watch is open. Thread-safe.</summary>
     public bool HasOpen => !_watches.IsEmpty;
@@ -102,9 +102,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     /// <returns>The number of requests to which these frames respond.</returns>
     public int Gather(FrameBuffer frames, BatchWriter write)
     {
-        if (history() is var now && now != _toldHistory)
+        if (history() is var now && now != _reportedHistory)
         {
-            _toldHistory = now;
+            _reportedHistory = now;
             foreach (ulong id in _watches.Keys) MessageEncoder.Write(frames, new ClientWatchHistory(id, now));
         }
 
@@ -124,7 +124,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             }
             else
             {
-                MessageEncoder.Write(frames, new ClientWatchHistory(next.Watch.Id, _toldHistory));
+                MessageEncoder.Write(frames, new ClientWatchHistory(next.Watch.Id, _reportedHistory));
                 responseCount++;
             }
         }

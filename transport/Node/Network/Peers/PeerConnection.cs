@@ -14,7 +14,7 @@ namespace DEngine.Network.Peers;
 /// An accepted connection from a peer. Verified frames are passed to the event loop, in batches of as many as have arrived. Only receipts are sent on this
 /// connection.
 /// </summary>
-internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onHeard)
+internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onReceived)
 {
     private readonly bool _sendsReceipts = hello.VersionMax >= Receipt.WireVersion;
     private readonly byte[] _receipt = new byte[Receipt.Bytes];
@@ -72,7 +72,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     /// </summary>
     private void ReportKinds(byte[] frames, int length)
     {
-        for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onHeard?.Invoke(hello.Sender, SilenceDetector.KindOf(frames.AsSpan(at)));
+        for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onReceived?.Invoke(hello.Sender, SilenceDetector.KindOf(frames.AsSpan(at)));
     }
 
     /// <summary>Sends a receipt if it is time for one, and none is being sent. Thread-safe.</summary>

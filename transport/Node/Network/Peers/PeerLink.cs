@@ -114,8 +114,8 @@ internal sealed class PeerLink
         _frames.Append(frame);
     }
 
-    /// <inheritdoc cref="SilenceDetector.OnHeard"/>
-    public void OnHeard(MessageKind kind) => _watch.OnHeard(kind);
+    /// <inheritdoc cref="SilenceDetector.OnMessageReceived"/>
+    public void OnMessageReceived(MessageKind kind) => _watch.OnMessageReceived(kind);
 
     /// <summary>Makes the sending task send the appended frames. Call it only on the event loop.</summary>
     public void Flush() => _frames.Flush();
@@ -131,9 +131,9 @@ internal sealed class PeerLink
     /// peer's address, that address is dialed again, because either that process has disappeared without closing the connection, or the new one is a copy that
     /// runs elsewhere. Thread-safe.
     /// </summary>
-    public void OnSeen(in DirectoryStamp said)
+    public void OnSeen(in DirectoryStamp seenStamp)
     {
-        if (_serverHello is { } serverHello && serverHello.Directory.Incarnation != said.Incarnation) Renew();
+        if (_serverHello is { } serverHello && serverHello.Directory.Incarnation != seenStamp.Incarnation) Renew();
         Nudge();
     }
 

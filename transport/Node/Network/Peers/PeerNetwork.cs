@@ -99,11 +99,11 @@ public sealed class PeerNetwork(
         Find(_ahead, peer)?.OnSeen(said);
     }
 
-    /// <inheritdoc cref="TcpPortServices.OnPeerHeard"/>
-    internal void OnPeerHeard(NodeId peer, MessageKind kind)
+    /// <inheritdoc cref="TcpPortServices.OnPeerMessage"/>
+    internal void OnPeerMessage(NodeId peer, MessageKind kind)
     {
-        Find(peer)?.OnHeard(kind);
-        Find(_ahead, peer)?.OnHeard(kind);
+        Find(peer)?.OnMessageReceived(kind);
+        Find(_ahead, peer)?.OnMessageReceived(kind);
     }
 
     /// <summary>Returns the first address at which a peer is dialed, or null if there is no route to it. Thread-safe.</summary>

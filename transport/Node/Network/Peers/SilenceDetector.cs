@@ -49,7 +49,7 @@ internal sealed class SilenceDetector(bool carriesHeartbeats)
     }
 
     /// <summary>Records that a frame has arrived from the peer, over any connection.</summary>
-    public void OnHeard(MessageKind kind)
+    public void OnMessageReceived(MessageKind kind)
     {
         if (_hasReceipts || !IsResponse(kind)) return;
         lock (_gate) (_hasAsked, _silentTicks, _doublings) = (false, 0, 0);

@@ -55,7 +55,7 @@ internal sealed class RolloutCommand(Terminal terminal)
             return terminal.Fail(ExitCode.UsageError, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
         using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodeTimeout, MaxResponseContentBufferSize = MetricsBytesMax };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
-        for (string? said = null; !cancellationToken.IsCancellationRequested;)
+        for (string? lastPrinted = null; !cancellationToken.IsCancellationRequested;)
         {
             RolloutStep step;
             try
@@ -71,7 +71,7 @@ internal sealed class RolloutCommand(Terminal terminal)
                 step = new(RolloutAction.Wait, $"waiting for Kubernetes: {passing.Message}");
             }
 
-            if (step.Text != said) terminal.Out.WriteLine(said = step.Text);
+            if (step.Text != lastPrinted) terminal.Out.WriteLine(lastPrinted = step.Text);
             if (step.Action == RolloutAction.Finish) return ExitCode.Done;
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -40,7 +40,7 @@ internal sealed class RetryFailedCommand(Terminal terminal)
     protected override int Show(ParseResult parsed, byte[] body) => ParseResponse(body) switch
     {
         { Succeeded: 0, FailedAgain: 0 } => FailForNone(parsed),
-        { FailedAgain: 0 } response => Say($"{parsed.GetValue(Name)} applied {response.Succeeded} of its failed timers and call results"),
+        { FailedAgain: 0 } response => PrintLine($"{parsed.GetValue(Name)} applied {response.Succeeded} of its failed timers and call results"),
         var response => Terminal.Fail(ExitCode.No,
             $"{parsed.GetValue(Name)} applied {response.Succeeded} of its failed timers and call results, and {response.FailedAgain} failed again. "
             + $"`dengine machine log {parsed.GetValue(Name)}` shows why each one failed, and its new index, "
@@ -57,7 +57,7 @@ internal sealed class DropFailedCommand(Terminal terminal)
 {
     protected override int Show(ParseResult parsed, byte[] body) =>
         ParseResponse(body).Dropped is > 0 and var dropped
-            ? Say($"{parsed.GetValue(Name)} dropped {dropped} of its failed timers and call results")
+            ? PrintLine($"{parsed.GetValue(Name)} dropped {dropped} of its failed timers and call results")
             : FailForNone(parsed);
 
     protected override int ExitCodeOf(byte[] body) => ParseResponse(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;

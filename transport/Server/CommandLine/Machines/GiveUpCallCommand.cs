@@ -17,7 +17,7 @@ internal sealed class GiveUpCallCommand(Terminal terminal) : MachineAdminCommand
     {
         (string? name, string key) = (parsed.GetValue(Name), ScreenText.Quote(parsed.GetRequiredValue(_key)));
         return HasChanged(body)
-            ? Say($"{name} gave up the external call {key}. The call may still have taken effect")
+            ? PrintLine($"{name} gave up the external call {key}. The call may still have taken effect")
             : Terminal.Fail(ExitCode.No, $"{name} has no pending external call {key}; "
                 + $"`dengine machine show {name}` lists its pending calls. It also lists finished calls whose results the service failed to apply; "
                 + "for those, use `dengine machine retry` or `dengine machine drop`");

@@ -24,7 +24,7 @@ internal abstract class MachineAdminCommand(Terminal terminal, string path, bool
                 + "Specify the main port of a newer node with --endpoints");
     }
 
-    protected int Say(string line)
+    protected int PrintLine(string line)
     {
         Terminal.Out.WriteLine(line);
         return ExitCode.Done;

@@ -164,7 +164,7 @@ internal static class MachineCommand
 
         protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
 
-        protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} continues without entry {parsed.GetValue(_entry)}");
+        protected override int Show(ParseResult parsed, byte[] body) => PrintLine($"{parsed.GetValue(Name)} continues without entry {parsed.GetValue(_entry)}");
     }
 
     private sealed class Adopt(Terminal terminal) : MachineAdminCommand(terminal, "/machines/adopt")
@@ -177,7 +177,7 @@ internal static class MachineCommand
         protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
-            Say($"{parsed.GetValue(Name)} continues with the state of node {parsed.GetValue(_node)}");
+            PrintLine($"{parsed.GetValue(Name)} continues with the state of node {parsed.GetValue(_node)}");
     }
 
     private sealed class SkipEvent(Terminal terminal) : MachineAdminCommand(terminal, "/machines/skip-event")
@@ -190,7 +190,7 @@ internal static class MachineCommand
         protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
-            Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "
+            PrintLine($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "
                 + $"event {parsed.GetValue(_position)}");
     }
 
@@ -204,7 +204,7 @@ internal static class MachineCommand
         protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
 
         protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
-            ? Say($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")
+            ? PrintLine($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")
             : Terminal.Fail(ExitCode.No,
                 $"{parsed.GetValue(Name)} has no such event handler; `dengine machine show {parsed.GetValue(Name)}` lists its handlers");
 

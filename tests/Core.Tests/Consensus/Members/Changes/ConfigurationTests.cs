@@ -65,8 +65,8 @@ public sealed class ConfigurationTests
     public void A_member_learns_its_first_directory_and_later_incarnations_of_that_directory(string text, ulong directory, uint incarnation, bool isNews)
     {
         Member member = Parse(text).Members[0];
-        var said = new DirectoryStamp(new NodeIdentity(directory), IncarnationOf(incarnation), Formed);
-        Assert.Equal(isNews ? member with { Identity = said.Directory, Incarnation = said.Incarnation } : member, member.WithStamp(said));
+        var stamp = new DirectoryStamp(new NodeIdentity(directory), IncarnationOf(incarnation), Formed);
+        Assert.Equal(isNews ? member with { Identity = stamp.Directory, Incarnation = stamp.Incarnation } : member, member.WithStamp(stamp));
     }
 
     [Theory]

@@ -68,9 +68,9 @@ public sealed class LeaderChangeTests
     public void A_change_is_rejected_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
-        if (isRecovering) n1.HearOfRecovery(2);
+        if (isRecovering) n1.ReceiveRecoveryNotice(2);
         n1.Pass(Ms(silentMs));
-        n1.Hear(3);
+        n1.ReceiveFrom(3);
         Assert.Equal(status, n1.Change(new MembershipChange(N3, MembershipTarget.Removed)));
     }
 
@@ -83,7 +83,7 @@ public sealed class LeaderChangeTests
         Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
         n1.Acknowledge(2);
         Assert.Equal(MembershipStatus.Proposed, n1.Change(Promote));
-        n1.Hear(3);
+        n1.ReceiveFrom(3);
         Assert.False(n1.Raft.HoldsLeaseAt(n1.Now));
         n1.Beat(2, 3);
         Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
@@ -130,10 +130,10 @@ public sealed class LeaderChangeTests
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(2, default, 0, Naming(2, 1, "1 2 3 4l?"), Naming(2, 2, "1 2 3 4l"));
-        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3 4l?"), 1)], n1.Told<MembershipEvent>());
+        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3 4l?"), 1)], n1.EventsOf<MembershipEvent>());
         Assert.NotNull(n1.Raft.ProgressOf(N4));
         n1.Append(3, default, 0, Noop(3, 1));
-        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3"), 0)], n1.Told<MembershipEvent>());
+        Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3"), 0)], n1.EventsOf<MembershipEvent>());
         Assert.Null(n1.Raft.ProgressOf(N4));
     }
 
@@ -187,7 +187,7 @@ public sealed class LeaderChangeTests
     {
         ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l").With(FeatureLevel.None)).Lead();
         n1.Pass(Ms(silentMs));
-        n1.Hear(2);
+        n1.ReceiveFrom(2);
         Assert.Equal(status, n1.Raft.RaiseFeatureLevel(n1.Now, out FeatureLevel level));
         FeatureLevel expected = status == MembershipStatus.Proposed ? FeatureLevel.Newest : FeatureLevel.None;
         Assert.Equal((expected, expected), (level, n1.Raft.Membership.Level));
@@ -199,15 +199,15 @@ public sealed class LeaderChangeTests
     [InlineData(1, 1, 1, 0, 2)]
     [InlineData(2, 1, 0, 1, 2)]
     [InlineData(1, 2, 1, 0, 3)]
-    public void The_successor_is_the_voter_with_the_longest_log_and_the_most_recent_response_breaks_a_tie(long held2, long held3, int heard2, int heard3, uint successor)
+    public void The_successor_is_the_voter_with_the_longest_log_and_the_most_recent_response_breaks_a_tie(long held2, long held3, int lastContact2, int lastContact3, uint successor)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();
         n1.AcknowledgeUpTo(2, held2);
         n1.AcknowledgeUpTo(3, held3);
         n1.Pass(Ms(1));
-        if (heard2 > 0) n1.Hear(2);
-        if (heard3 > 0) n1.Hear(3);
+        if (lastContact2 > 0) n1.ReceiveFrom(2);
+        if (lastContact3 > 0) n1.ReceiveFrom(3);
         Assert.Equal(new NodeId(successor), n1.Raft.FindSuccessor());
         Assert.Equal(new NodeId(5 - successor), n1.Raft.FindSuccessor(peer => peer.Value != successor));
     }
@@ -218,7 +218,7 @@ public sealed class LeaderChangeTests
         var n1 = new ScriptedRaft("1 2 3w 4l");
         Assert.Equal(NodeId.None, n1.Raft.FindSuccessor());
         Assert.False(n1.Raft.TransferLeadership(N2, n1.Now));
-        n1.Lead().HearOfRecovery(2);
+        n1.Lead().ReceiveRecoveryNotice(2);
         for (uint id = 0; id <= 5; id++) Assert.False(n1.Raft.TransferLeadership(new NodeId(id), n1.Now));
     }
 

@@ -24,7 +24,7 @@ public sealed class ReplacementStepTests
     {
         ScriptedRaft n1 = new ScriptedRaft(members, listed).Lead();
         n1.Stamps[3] = Wiped;
-        n1.Hear(3);
+        n1.ReceiveFrom(3);
         var replacement = Replacement.Of(N3, n1.Raft);
         Assert.False(replacement.HasBegun);
         Assert.Equal(Made(MembershipTarget.Removed), Advance(n1, replacement));
@@ -69,10 +69,10 @@ public sealed class ReplacementStepTests
     [InlineData("1 2 3w", null, null, "n3:1")]
     [InlineData("1 2 3w", "said:1", "ordered:1", "ordered:1")]
     public void A_node_that_has_left_joins_at_the_address_in_the_admin_request_else_its_own_else_the_one_in_the_file(
-        string listed, string? said, string? requested, string? address)
+        string listed, string? reported, string? requested, string? address)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
-        n1.Admits(3, Wiped with { Address = said }, MessageKind.PreVoteRequest);
+        n1.Admits(3, Wiped with { Address = reported }, MessageKind.PreVoteRequest);
         Replacement replacement = requested is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = requested };
         Assert.Equal(address is null ? Rejected(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
         Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.FindOrDefault(N3).Address, n1.Raft.Membership.IsWitness(N3)));
@@ -103,7 +103,7 @@ public sealed class ReplacementStepTests
         n1.Acknowledge(2, 3);
         n1.Raft.OnSnapshotSaved(new SnapshotId(n1.Raft.Log.Last, 1, 1), n1.Now);
         n1.Now += TimeSpan.FromMinutes(minutes);
-        n1.Hear(2);
+        n1.ReceiveFrom(2);
 
         var repeated = new Replacement(N3, isListed: false);
         Advance(n1, repeated);
@@ -132,7 +132,7 @@ public sealed class ReplacementStepTests
         n1.Raft.TransferLeadership(N2, n1.Now);
         Assert.Equal(Waits(ReplacementReason.IsBusy), Advance(n1, replacement));
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
-        n1.Hear(2);
+        n1.ReceiveFrom(2);
         n1.Beat();
         Assert.Equal(Made(MembershipTarget.Voter), Advance(n1, replacement));
     }
@@ -143,7 +143,7 @@ public sealed class ReplacementStepTests
         var n1 = new ScriptedRaft("1 2 3");
         Assert.Equal(Rejected(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));
         Assert.Equal(Rejected(ReplacementReason.IsLeader), Advance(n1.Lead(), Replacement.Of(N1, n1.Raft)));
-        n1.HearOfRecovery(3, RecoveryReason.Superseded);
+        n1.ReceiveRecoveryNotice(3, RecoveryReason.Superseded);
         Assert.Equal(Rejected(ReplacementReason.WrongDirectory) with { Standing = DirectoryStanding.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
     }
 

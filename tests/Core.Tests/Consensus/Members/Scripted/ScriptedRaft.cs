@@ -70,13 +70,13 @@ internal sealed class ScriptedRaft : INetwork
     }
 
     /// <summary>Takes the events of one kind that were raised since they were last taken.</summary>
-    public List<TEvent> Told<TEvent>()
+    public List<TEvent> EventsOf<TEvent>()
     {
         _events.AddRange(Raft.Effects.Events);
         Raft.Effects.Events.Clear();
-        List<TEvent> told = [.. _events.OfType<TEvent>()];
+        List<TEvent> reported = [.. _events.OfType<TEvent>()];
         _events.RemoveAll(happened => happened is TEvent);
-        return told;
+        return reported;
     }
 
     /// <summary>Advances the clock without firing timers.</summary>
@@ -96,7 +96,7 @@ internal sealed class ScriptedRaft : INetwork
     public void Beat(params ReadOnlySpan<uint> responding)
     {
         Tick(Options.HeartbeatInterval);
-        foreach (uint id in responding) Hear(id);
+        foreach (uint id in responding) ReceiveFrom(id);
     }
 
     /// <summary>Returns whether the node requests pre-votes when its election timeout expires.</summary>
@@ -112,7 +112,7 @@ internal sealed class ScriptedRaft : INetwork
         Tick(Options.ElectionTimeoutMax);
         foreach ((NodeId to, PreVoteRequest asked) in Take<PreVoteRequest>()) Receive(to.Value, new PreVoteResponse(asked.Term, true, asked.Candidate));
         foreach ((NodeId to, VoteRequest asked) in Take<VoteRequest>())
-            Receive(to.Value, new VoteResponse(asked.Term, true, asked.Candidate, Says(to.Value).Directory, givenUpTerm));
+            Receive(to.Value, new VoteResponse(asked.Term, true, asked.Candidate, CurrentStampOf(to.Value).Directory, givenUpTerm));
         Assert.True(Raft.IsLeader);
         return this;
     }
@@ -123,7 +123,7 @@ internal sealed class ScriptedRaft : INetwork
         Elect();
         Acknowledge([.. Raft.Peers.ToArray().Select(peer => peer.Id.Value)]);
         Take<object>();
-        Told<NodeEvent>();
+        EventsOf<NodeEvent>();
         return this;
     }
 
@@ -153,14 +153,14 @@ internal sealed class ScriptedRaft : INetwork
         foreach (uint id in ids) AcknowledgeUpTo(id, Raft.Log.LastIndex);
     }
 
-    public void AcknowledgeUpTo(uint id, long index) => Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, Says(id).Directory));
+    public void AcknowledgeUpTo(uint id, long index) => Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, CurrentStampOf(id).Directory));
 
     /// <summary>Delivers a peer's response to the latest round.</summary>
-    public void Hear(uint id) => Receive(id, new HeartbeatResponse(Raft.Term, Raft.Round, Says(id).Directory));
+    public void ReceiveFrom(uint id) => Receive(id, new HeartbeatResponse(Raft.Term, Raft.Round, CurrentStampOf(id).Directory));
 
     /// <summary>Delivers a peer's notice that it has lost entries.</summary>
-    public void HearOfRecovery(uint id, RecoveryReason reason = RecoveryReason.Damaged) =>
-        Receive(id, new RecoveryNotice(Raft.Term, RecoveryStep.Request, 5, default, reason, true, true, Says(id).Directory));
+    public void ReceiveRecoveryNotice(uint id, RecoveryReason reason = RecoveryReason.Damaged) =>
+        Receive(id, new RecoveryNotice(Raft.Term, RecoveryStep.Request, 5, default, reason, true, true, CurrentStampOf(id).Directory));
 
     /// <summary>Delivers an append request from n2.</summary>
     public void Append(long term, LogPosition previous, long commitIndex, params ReadOnlySpan<Entry> entries) =>
@@ -170,7 +170,7 @@ internal sealed class ScriptedRaft : INetwork
 
     public void Receive(uint id, object message, params ReadOnlySpan<Entry> entries)
     {
-        if (Admits(id, Says(id), Enum.Parse<MessageKind>(message.GetType().Name)))
+        if (Admits(id, CurrentStampOf(id), Enum.Parse<MessageKind>(message.GetType().Name)))
             RaftInput.Dispatch(Raft, new NodeId(id), message, entries, chunk: [], Now);
         Pump();
     }
@@ -203,7 +203,7 @@ internal sealed class ScriptedRaft : INetwork
 
     public string? ConnectedAt(NodeId peer) => Connections.GetValueOrDefault(peer);
 
-    private DirectoryStamp Says(uint id) => Stamps.GetValueOrDefault(id, StampOf(id) with { History = Raft.History });
+    private DirectoryStamp CurrentStampOf(uint id) => Stamps.GetValueOrDefault(id, StampOf(id) with { History = Raft.History });
 
     private readonly struct Handler(List<(NodeId To, object Message)> sent, NodeId target) : IPeerMessageHandler
     {

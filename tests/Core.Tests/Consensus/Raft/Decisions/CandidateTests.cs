@@ -16,7 +16,7 @@ public sealed class CandidateTests
     [Fact]
     public void A_pre_candidate_forgets_its_leader_and_asks_the_voters()
     {
-        ScriptedRaft node = Start(new() { Members = "1 2 3 (4)" }).HearLeader().TimeOut();
+        ScriptedRaft node = Start(new() { Members = "1 2 3 (4)" }).ReceiveFromLeader().TimeOut();
         Assert.Equal([new RoleChange(Role.Follower, Role.PreCandidate, 2, NodeId.None)], node.Events);
         Assert.Equal(NodeId.None, node.Raft.Leader);
         Assert.Equal([2u, 3u], node.Sent.Select(letter => letter.To));
@@ -27,7 +27,7 @@ public sealed class CandidateTests
     [Fact]
     public void A_candidate_forgets_its_leader_restarts_its_timer_and_asks_the_voters_when_its_vote_is_durable()
     {
-        ScriptedRaft node = Start(new() { Members = "1 2 3 (4)" }).HearLeader().Wait(5000).From(2, new TimeoutNow(2));
+        ScriptedRaft node = Start(new() { Members = "1 2 3 (4)" }).ReceiveFromLeader().Wait(5000).From(2, new TimeoutNow(2));
         Assert.Equal([new RoleChange(Role.Follower, Role.Candidate, 3, NodeId.None)], node.Events);
         Assert.Equal(NodeId.None, node.Raft.Leader);
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));

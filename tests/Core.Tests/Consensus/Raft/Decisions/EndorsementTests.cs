@@ -87,7 +87,7 @@ public sealed class EndorsementTests
     }
 
     private static ScriptedRaft Following(RaftSetup setup) =>
-        Start(setup).Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).HearLeader();
+        Start(setup).Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).ReceiveFromLeader();
 
     private static Endorsement? WordOf(ScriptedRaft follower) => follower.Raft.NewReadRequest(9, ReadConsistency.Linearizable).Endorsement;
 

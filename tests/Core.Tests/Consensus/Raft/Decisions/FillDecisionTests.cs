@@ -76,7 +76,7 @@ public sealed class FillDecisionTests
     {
         ScriptedRaft node = Start(Corrupted);
         node.Raft.TryExtend([.. Entries(3, 1, 1)], node.Now);
-        node.HearLeader(3).Raft.TryExtend([.. Entries(4, 2)], node.Now);
+        node.ReceiveFromLeader(3).Raft.TryExtend([.. Entries(4, 2)], node.Now);
         Assert.Equal("1 1 2", Cluster.Terms(node.Raft));
     }
 }

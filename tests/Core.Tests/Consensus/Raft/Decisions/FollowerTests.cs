@@ -12,7 +12,7 @@ public sealed class FollowerTests
     [Fact]
     public void A_message_from_the_leader_restarts_the_election_timer()
     {
-        ScriptedRaft node = Start().HearLeader().Wait(5000).HearLeader();
+        ScriptedRaft node = Start().ReceiveFromLeader().Wait(5000).ReceiveFromLeader();
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
     }
 
@@ -58,7 +58,7 @@ public sealed class FollowerTests
     [InlineData("1 2 3", false)]
     public void Only_a_witness_takes_entries_without_data(string members, bool takes)
     {
-        ScriptedRaft node = Start(new() { Members = members }).HearLeader().Append(2, At(2, 3), 0, new Entry(At(2, 4), EntryKind.Omitted, default));
+        ScriptedRaft node = Start(new() { Members = members }).ReceiveFromLeader().Append(2, At(2, 3), 0, new Entry(At(2, 4), EntryKind.Omitted, default));
         Assert.Equal(takes ? (4, 1) : (3, 0), (node.Raft.Log.LastIndex, node.Promised.Count));
         Assert.Equal(takes ? [] : [new WitnessEvent(WitnessStage.NotAgreed, N2)], node.Events);
     }

@@ -61,7 +61,7 @@ public sealed class LossDecisionTests
         ScriptedRaft node = Start(Lost);
         RecoveryNotice response = Ask(node);
         if (areLate) node.TimeOut();
-        Assert.False(node.HearLeader().From(2, response).From(3, response).Raft.Counts);
+        Assert.False(node.ReceiveFromLeader().From(2, response).From(3, response).Raft.Counts);
         Assert.Equal(accepts, node.TimeOut().Raft.Counts);
     }
 
@@ -70,7 +70,7 @@ public sealed class LossDecisionTests
     {
         ScriptedRaft node = Start(Lost);
         RecoveryNotice response = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
-        Assert.True(node.HearLeader().From(2, response).From(3, response).Raft.IsRecovering);
+        Assert.True(node.ReceiveFromLeader().From(2, response).From(3, response).Raft.IsRecovering);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class LossDecisionTests
     {
         ScriptedRaft node = LongUnanswered(Lost);
         Assert.Equal([RecoveryStage.MembersMissing], node.Stages);
-        Assert.Empty(node.HearLeader().Raft.MissingMembers);
+        Assert.Empty(node.ReceiveFromLeader().Raft.MissingMembers);
         Assert.Equal([N2, N3], node.Wait(1000).Pass().Raft.MissingMembers);
         Assert.Empty(LongUnanswered(new() { Recovery = RecoveryReason.Superseded }).Raft.MissingMembers);
     }

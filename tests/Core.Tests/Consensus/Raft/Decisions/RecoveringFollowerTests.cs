@@ -32,7 +32,7 @@ public sealed class RecoveringFollowerTests
     [Fact]
     public void A_target_is_kept_if_it_arrives_before_any_append_of_a_new_leader_has_matched()
     {
-        ScriptedRaft node = Recovering(out RecoveryNotice target).HearLeader(3).From(2, target with { Term = 3 });
+        ScriptedRaft node = Recovering(out RecoveryNotice target).ReceiveFromLeader(3).From(2, target with { Term = 3 });
         Assert.False(node.Append(3, At(2, 3), 3).Raft.IsRecovering);
     }
 
@@ -48,7 +48,7 @@ public sealed class RecoveringFollowerTests
     {
         ScriptedRaft node = Recovering(out RecoveryNotice target).Append(2, At(2, 3), 3);
         Assert.Equal([(RecoveryStep.Request, target.Id)], Notices(node.From(2, target with { Id = target.Id + 1 })));
-        Assert.Equal([(RecoveryStep.Over, target.Id)], Notices(Start().HearLeader().From(2, target)));
+        Assert.Equal([(RecoveryStep.Over, target.Id)], Notices(Start().ReceiveFromLeader().From(2, target)));
     }
 
     [Fact]

@@ -65,9 +65,9 @@ internal sealed class ScriptedRaft : INetwork
 
     public PersistBatch Written { get; private set; } = new();
 
-    public RecoveryStage[] Stages => [.. Events.OfType<RecoveryEvent>().Select(told => told.Stage)];
+    public RecoveryStage[] Stages => [.. Events.OfType<RecoveryEvent>().Select(reported => reported.Stage)];
 
-    public MembershipStage[] Standings => [.. Events.OfType<MembershipEvent>().Select(told => told.Stage)];
+    public MembershipStage[] Standings => [.. Events.OfType<MembershipEvent>().Select(reported => reported.Stage)];
 
     /// <summary>Returns the node at startup, while it still protects a leader that it may have had.</summary>
     public static ScriptedRaft Start(RaftSetup? setup = null) => new(setup ?? new RaftSetup());
@@ -187,7 +187,7 @@ internal sealed class ScriptedRaft : INetwork
         From(2, new AppendRequest(term, previous, commit, 0, entries.Length), entries);
 
     /// <summary>Makes n2 the known leader through an append that does not match the log, and so has no other effect.</summary>
-    public ScriptedRaft HearLeader(long term = 2) => Append(term, At(term, 99), 0);
+    public ScriptedRaft ReceiveFromLeader(long term = 2) => Append(term, At(term, 99), 0);
 
     /// <summary>Delivers a peer's directory stamp.</summary>
     public ScriptedRaft Greeted(uint peer, in DirectoryStamp stamp)

@@ -61,7 +61,7 @@ public sealed class SnapshotDecisionTests
     [Fact]
     public void Only_a_node_that_follows_a_leader_reports_what_it_has_stored()
     {
-        Assert.Equal([new SnapshotProgress(2, Ahead, 100)], Stored(Start().HearLeader()).SentTo<object>(2));
+        Assert.Equal([new SnapshotProgress(2, Ahead, 100)], Stored(Start().ReceiveFromLeader()).SentTo<object>(2));
         Assert.Empty(Stored(Start()).Sent);
         Assert.Empty(Stored(Leading()).Sent);
     }
@@ -127,7 +127,7 @@ public sealed class SnapshotDecisionTests
     public void A_follower_reports_a_snapshot_without_data_that_its_leader_has_sent()
     {
         Assert.Equal([new WitnessEvent(WitnessStage.NotAgreed, N2)], NotAgreed(Receiving(Ahead), Ahead).Events);
-        Assert.Empty(NotAgreed(Receiving(Ahead).HearLeader(3), Ahead).Events);
+        Assert.Empty(NotAgreed(Receiving(Ahead).ReceiveFromLeader(3), Ahead).Events);
         Assert.Empty(NotAgreed(Leading(), SnapshotAt(2, 3)).Events);
     }
 

@@ -80,9 +80,9 @@ public sealed class StartAndPassTests
     {
         ScriptedRaft node = Start();
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, NodeId.None)], node.From(2, new StaleTerm(3)).Events);
-        Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, N2)], node.HearLeader(3).Events);
-        Assert.Empty(node.HearLeader(3).Events);
-        Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 4, N2)], node.HearLeader(4).Events);
+        Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, N2)], node.ReceiveFromLeader(3).Events);
+        Assert.Empty(node.ReceiveFromLeader(3).Events);
+        Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 4, N2)], node.ReceiveFromLeader(4).Events);
         node.Sync().TimeOut().Raft.OnStateOpened(isCheckpoint: false, lacksData: true);
         Assert.Equal([new RoleChange(Role.PreCandidate, Role.Follower, 4, NodeId.None)], node.Pass().Events);
     }

@@ -50,7 +50,7 @@ public sealed class TimerTests
     [InlineData("(1) 2 3", 2)]
     public void A_witness_and_a_removed_node_forget_a_silent_leader(string members, uint leader)
     {
-        ScriptedRaft node = Start(new() { Members = members }).HearLeader().TimeOut();
+        ScriptedRaft node = Start(new() { Members = members }).ReceiveFromLeader().TimeOut();
         Assert.Equal(new NodeId(leader), node.Raft.Leader);
         Assert.Empty(node.Sent);
     }
@@ -58,7 +58,7 @@ public sealed class TimerTests
     /// <summary>Otherwise the node would advise its operator to wait for that leader, although a majority is lost.</summary>
     [Fact]
     public void A_recovering_node_forgets_a_silent_leader() =>
-        Assert.Equal(NodeId.None, Start(new() { Recovery = RecoveryReason.Damaged }).HearLeader().TimeOut().Raft.Leader);
+        Assert.Equal(NodeId.None, Start(new() { Recovery = RecoveryReason.Damaged }).ReceiveFromLeader().TimeOut().Raft.Leader);
 
     [Fact]
     public void A_voter_whose_removal_may_not_be_committed_keeps_campaigning()
@@ -108,7 +108,7 @@ public sealed class TimerTests
         ScriptedRaft node = Leading().Propose().TickInTouch(3999);
         Assert.Single(node.SentTo<Heartbeat>(2));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickInTouch(1).Events.Where(told => told is not LeaderGivesWay));
+        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickInTouch(1).Events.Where(reported => reported is not LeaderGivesWay));
     }
 
     [Fact]

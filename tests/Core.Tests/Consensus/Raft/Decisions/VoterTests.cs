@@ -78,7 +78,7 @@ public sealed class VoterTests
     [InlineData(999, Protecting)]
     [InlineData(1000, null)]
     public void A_leader_is_protected_for_the_shortest_election_timeout_after_its_last_contact(int silentMs, string? rejection) =>
-        Assert.Equal(rejection, RejectionReason(Rested().HearLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
+        Assert.Equal(rejection, RejectionReason(Rested().ReceiveFromLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
 
     [Theory]
     [InlineData("1 2 3", 2, 4999, Protecting)]
@@ -93,7 +93,7 @@ public sealed class VoterTests
 
     [Fact]
     public void No_vote_is_given_in_a_term_whose_leader_is_known() =>
-        Assert.Equal(Given, RejectionReason(Rested().HearLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
+        Assert.Equal(Given, RejectionReason(Rested().ReceiveFromLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
 
     [Theory]
     [InlineData(1000, null)]
@@ -139,10 +139,10 @@ public sealed class VoterTests
     [InlineData("w1 2 3", 3, 1000, false)]
     [InlineData("w1 2 3", 2, 999, false)]
     [InlineData("1 2 3", 2, 1000, false)]
-    public void A_witness_without_a_leader_reports_its_last_position_to_a_candidate_with_a_shorter_log(string members, long last, int ms, bool tells)
+    public void A_witness_without_a_leader_reports_its_last_position_to_a_candidate_with_a_shorter_log(string members, long last, int ms, bool reports)
     {
         ScriptedRaft node = Start(new() { Members = members }).Wait(ms).From(2, new PreVoteRequest(3, At(2, last)));
-        Assert.Equal(tells ? [(RecoveryStep.Witnessed, At(2, 3))] : [], node.SentTo<RecoveryNotice>(2).Select(notice => (notice.Step, notice.Last)));
+        Assert.Equal(reports ? [(RecoveryStep.Witnessed, At(2, 3))] : [], node.SentTo<RecoveryNotice>(2).Select(notice => (notice.Step, notice.Last)));
     }
 
     [Theory]
@@ -150,11 +150,11 @@ public sealed class VoterTests
     [InlineData(3, false, false)]
     [InlineData(2, false, false)]
     [InlineData(4, true, false)]
-    public void A_witness_that_is_ahead_is_reported_while_there_is_no_leader(long witnessed, bool hasLeader, bool isTold)
+    public void A_witness_that_is_ahead_is_reported_while_there_is_no_leader(long witnessed, bool hasLeader, bool isReported)
     {
-        ScriptedRaft node = hasLeader ? Start().HearLeader() : Start();
+        ScriptedRaft node = hasLeader ? Start().ReceiveFromLeader() : Start();
         node.From(3, new RecoveryNotice(2, RecoveryStep.Witnessed, 0, At(2, witnessed), default, true, false));
-        Assert.Equal(isTold ? [new WitnessEvent(WitnessStage.Ahead, N3, witnessed)] : [], node.Events);
+        Assert.Equal(isReported ? [new WitnessEvent(WitnessStage.Ahead, N3, witnessed)] : [], node.Events);
     }
 
     /// <summary>The configuration is at 1:2, and the log ends with 2:3.</summary>

@@ -132,9 +132,9 @@ public sealed class AbandonedTests
         cluster.Deliver(1, 2, new AppendAccepted(leader.Raft.Term, new LogPosition(1, leader.Raft.Log.LastIndex), 0));
         Assert.Equal(before, leader.Raft.CommitIndex);
         Assert.Equal(0, peer.Match);
-        RecoveryNotice told = cluster.TakeOne<RecoveryNotice>(2, 1);
-        Assert.Equal(RecoveryStep.Contradiction, told.Step);
-        Assert.Equal(leader.Raft.Log.Last, told.Last);
+        RecoveryNotice reported = cluster.TakeOne<RecoveryNotice>(2, 1);
+        Assert.Equal(RecoveryStep.Contradiction, reported.Step);
+        Assert.Equal(leader.Raft.Log.Last, reported.Last);
     }
 
     private static RecoveryNotice Contradiction(Member leader, LogPosition last) =>

@@ -132,7 +132,7 @@ public sealed class BackupArchive : IDisposable
         {
             try
             {
-                new ChangeLog(WithCancellation(stop.Token), filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
+                new ChangeLog(WithCancellation(stop.Token), filter ?? new ArchivedChangeFilter(), Report).Read(progress, stop.Token);
                 return true;
             }
             finally
@@ -152,7 +152,7 @@ public sealed class BackupArchive : IDisposable
             await replay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        void Tell(ArchivedChange change)
+        void Report(ArchivedChange change)
         {
             if (!changes.Writer.TryWrite(change)) changes.Writer.WriteAsync(change, stop.Token).AsTask().GetAwaiter().GetResult();
         }

@@ -23,17 +23,17 @@ internal sealed class EntryChanges
     private readonly IStore _store;
     private readonly string _history;
     private readonly KeyRange? _keys;
-    private readonly Action<ArchivedChange> _tell;
+    private readonly Action<ArchivedChange> _onChange;
     private AccessChange? _lastAccessChange;
 
     /// <param name="applier">The applier, which must have loaded its backup.</param>
     /// <param name="store">The applier's store.</param>
     /// <param name="history">The lineage ID to report with the changes.</param>
     /// <param name="keys">See <see cref="ArchivedChangeFilter.Keys"/>.</param>
-    /// <param name="tell">Receives the changes.</param>
-    public EntryChanges(Applier applier, IStore store, string history, KeyRange? keys, Action<ArchivedChange> tell)
+    /// <param name="onChange">Receives the changes.</param>
+    public EntryChanges(Applier applier, IStore store, string history, KeyRange? keys, Action<ArchivedChange> onChange)
     {
-        (_applier, _store, _history, _keys, _tell) = (applier, store, history, keys, tell);
+        (_applier, _store, _history, _keys, _onChange) = (applier, store, history, keys, onChange);
         applier.Access.OnChange = change => _lastAccessChange = change;
     }
 
@@ -42,16 +42,16 @@ internal sealed class EntryChanges
         if (status != ApplyStatus.Applied || entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
         ReadOnlySpan<byte> command = envelope.Command;
         var caller = CallerMark.Take(ref command);
-        TellKeys(caller, command);
+        ReportKeys(caller, command);
         if (_keys is not null) return;
 
         // Take the user's name from the change, because after changing a password or deleting a user, the caller's credentials may no longer be valid.
         if (_applier.Access.State.Revision == entry.Index && _lastAccessChange is { } change)
-            _tell(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
+            _onChange(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
         else if (QuotaCommand.TryRead(command) is { } quota && _applier.Access.Allows(caller, command))
-            _tell(Describe(ArchivedChangeKind.Access, caller) with { Description = TextOf(quota) });
+            _onChange(Describe(ArchivedChangeKind.Access, caller) with { Description = TextOf(quota) });
         else if (TextOfMachineCommand(command) is { } text && _applier.Access.Allows(caller, command))
-            _tell(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
+            _onChange(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
     }
 
     /// <summary>Returns a description of a state machine command, or null if the command is for the store or is the engine's own bookkeeping.</summary>
@@ -105,7 +105,7 @@ internal sealed class EntryChanges
             : $"keys from {start} to before {Encoding.UTF8.GetString(keys.End.Span)}";
     }
 
-    private void TellKeys(CallerMark caller, ReadOnlySpan<byte> command)
+    private void ReportKeys(CallerMark caller, ReadOnlySpan<byte> command)
     {
         ChangeList changes = _store.Engine.Keys.Changes;
         ArchivedChangeKind? deletion = null;
@@ -119,7 +119,7 @@ internal sealed class EntryChanges
                 StoreCommand.Revoke => ArchivedChangeKind.Revoke,
                 _ => ArchivedChangeKind.Delete,
             };
-            _tell(Describe(kind, caller) with { Key = row.KeyBytes.ToArray(), Lease = row.IsTombstone ? changes[position].Replaced?.Lease ?? 0 : row.Lease });
+            _onChange(Describe(kind, caller) with { Key = row.KeyBytes.ToArray(), Lease = row.IsTombstone ? changes[position].Replaced?.Lease ?? 0 : row.Lease });
         }
     }
 

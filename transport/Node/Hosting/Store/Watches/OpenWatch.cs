@@ -20,7 +20,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     private RevisionSpan _found;
     private long _nextRevision = request.Options.FromRevision;
     private long _progressAtTicks = long.MaxValue;
-    private long _toldRevision = long.MaxValue;
+    private long _reportedRevision = long.MaxValue;
     private bool _isProgressRequested;
     private volatile bool _isEvicted;
 
@@ -62,8 +62,8 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>The revision of the last batch that a watch with progress notifications has delivered. Its caller would resume from there.</summary>
     public long ReportedRevision
     {
-        get => Volatile.Read(ref _toldRevision);
-        set => Volatile.Write(ref _toldRevision, value);
+        get => Volatile.Read(ref _reportedRevision);
+        set => Volatile.Write(ref _reportedRevision, value);
     }
 
     /// <summary>Wakes the reader. The reader never runs on the calling thread.</summary>
