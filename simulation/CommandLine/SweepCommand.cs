@@ -30,7 +30,7 @@ internal static class SweepCommand
         };
         var joining = new Option<bool>("--joining") { Description = "Run only the seeds in which nodes join and operators issue admin commands." };
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only the seeds that have a witness." };
-        var hardships = new Option<bool>("--hardships") { Description = "Run only the seeds in which recovery needs an operator." };
+        var lastingFaults = new Option<bool>("--hardships") { Description = "Run only the seeds in which recovery needs an operator." };
         var services = new Option<bool>("--services") { Description = "Run only the seeds that have a service with timers and events." };
         var durable = new Option<bool>("--durable-machines") { Description = "Run only the seeds that have a durable state machine." };
         var archives = new Option<bool>("--archives") { Description = "Run only the seeds in which the cluster writes an archive." };
@@ -39,7 +39,7 @@ internal static class SweepCommand
         Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("sweep", "Run a range of seeds. Exits with code 1 if any run violates a guarantee or is stuck.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, durable, archives, lostVolumes, contents, shrink,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, lastingFaults, services, durable, archives, lostVolumes, contents, shrink,
         };
         command.SetAction(parsed =>
         {
@@ -49,7 +49,7 @@ internal static class SweepCommand
             {
                 OnlyJoining = parsed.GetValue(joining),
                 OnlyWitnesses = parsed.GetValue(witnesses),
-                OnlyHardships = parsed.GetValue(hardships),
+                OnlyLastingFaults = parsed.GetValue(lastingFaults),
                 OnlyServices = parsed.GetValue(services),
                 OnlyDurableMachines = parsed.GetValue(durable),
                 OnlyArchives = parsed.GetValue(archives),
@@ -102,7 +102,7 @@ internal static class SweepCommand
 
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");
         totals.Contents?.Write(output);
-        output.WriteLine(totals.Excuses);
+        output.WriteLine(totals.Exemptions);
         if (totals.Runs > 0) output.WriteLine(totals.Slowest);
         output.WriteLine(totals.Summary(elapsed, jobs));
         return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.CheckFailed;

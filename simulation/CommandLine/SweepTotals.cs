@@ -12,7 +12,7 @@ internal sealed class SweepTotals
 {
     private readonly Lock _lock = new();
     private readonly List<RunResult> _failures = [];
-    private readonly SortedDictionary<Exemption, long> _excuses = [];
+    private readonly SortedDictionary<Exemption, long> _exemptions = [];
     private TimeSpan _simulated;
     private long _events;
     private long _operations;
@@ -28,7 +28,7 @@ internal sealed class SweepTotals
 
     public bool OnlyWitnesses { get; init; }
 
-    public bool OnlyHardships { get; init; }
+    public bool OnlyLastingFaults { get; init; }
 
     public bool OnlyServices { get; init; }
 
@@ -44,7 +44,7 @@ internal sealed class SweepTotals
     /// <summary>The coverage statistics, or null if they are not collected.</summary>
     public SweepCoverage? Contents { get; init; }
 
-    public string Excuses => "runs with a tolerated failure: " + string.Join(", ", _excuses
+    public string Exemptions => "runs with a tolerated failure: " + string.Join(", ", _exemptions
         .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))
         .DefaultIfEmpty("none"));
 
@@ -67,7 +67,7 @@ internal sealed class SweepTotals
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
-            || (OnlyHardships && RunPlan.Draw(seed).Hardship == LastingFault.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
+            || (OnlyLastingFaults && RunPlan.Draw(seed).LastingFault == LastingFault.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
             || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty)
             || (OnlyDurableMachines && !RunPlan.Draw(seed).Application.HasDurableMachine))
         {
@@ -83,7 +83,7 @@ internal sealed class SweepTotals
             Runs++;
             if (took > _slowest.Time) _slowest = (took, seed);
             Contents?.Add(result);
-            foreach (Exemption excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;
+            foreach (Exemption exemption in result.Exemptions) _exemptions[exemption] = _exemptions.GetValueOrDefault(exemption) + 1;
             _simulated += result.SimulatedTime;
             _events += result.Events;
             _operations += result.Operations;
@@ -100,10 +100,10 @@ internal sealed class SweepTotals
     public string Summary(TimeSpan elapsed, int jobs)
     {
         double cores = elapsed.TotalSeconds * jobs;
-        string excused = _unrecoverable > 0 ? $", {_unrecoverable} unrecoverable by design" : "";
-        if (_neededOperator > 0) excused += $", {_neededOperator} continued after an operator accepted a data loss";
+        string exempted = _unrecoverable > 0 ? $", {_unrecoverable} unrecoverable by design" : "";
+        if (_neededOperator > 0) exempted += $", {_neededOperator} continued after an operator accepted a data loss";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Runs} seeds, {_failures.Count} failed{excused}: {_simulated.TotalHours:F2} h simulated in {elapsed.TotalSeconds:F0} s, {_events} events, {_operations} operations, {_faults} faults; all traces {_traces:x16}\neach core: {_simulated.TotalSeconds / cores:F0} times real time, {_events / cores:F0} events/s, {_operations / cores:F0} operations/s");
+            $"{Runs} seeds, {_failures.Count} failed{exempted}: {_simulated.TotalHours:F2} h simulated in {elapsed.TotalSeconds:F0} s, {_events} events, {_operations} operations, {_faults} faults; all traces {_traces:x16}\neach core: {_simulated.TotalSeconds / cores:F0} times real time, {_events / cores:F0} events/s, {_operations / cores:F0} operations/s");
     }
 }

@@ -61,24 +61,24 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     /// <summary>Returns true if a node that lacks committed entries may be the leader.</summary>
     /// <param name="log">The node's log.</param>
     /// <param name="last">The last position of that log when the node was elected.</param>
-    public bool ExcusesLeader(RaftLog log, LogPosition last) =>
-        world.Excuses.Take(Exemption.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
+    public bool ExemptsLeader(RaftLog log, LogPosition last) =>
+        world.Exemptions.Take(Exemption.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
 
     /// <summary>
     /// Returns true if the leader of <paramref name="term"/> may commit entries in place of previously committed ones. Its election was already checked, but a
     /// node whose log was discarded may have committed more entries since then.
     /// </summary>
-    public bool ExcusesFork(long term) => world.Excuses.Take(
+    public bool ExemptsFork(long term) => world.Exemptions.Take(
         Exemption.CommittedEntriesLost,
         (_termsSince.Contains(term) || _termsBefore.Contains(term))
-        && (world.Excuses.Taken.Contains(Exemption.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
+        && (world.Exemptions.Taken.Contains(Exemption.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
 
     /// <summary>
     /// Returns true if a leader may commit entries that diverge from the cluster's log, because its log was discarded and it is counting acknowledgments from
     /// before the loss.
     /// </summary>
-    public bool ExcusesCommit(NodeId leader, long term) =>
-        world.Excuses.Take(Exemption.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
+    public bool ExemptsCommit(NodeId leader, long term) =>
+        world.Exemptions.Take(Exemption.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
 
     /// <summary>
     /// Returns the last committed entry that the disk of a current member holds. After an admin request, the node must also be a member according to

@@ -19,10 +19,10 @@ internal sealed class DivergedStateExemption(SimulatedWorld world)
         !Majorities.Agree(members, voter => IsRight(voter, members)) && members.Members.ToArray().Any(IsWrongVoter));
 
     /// <summary>Returns true if a node may stop although its state is correct, because a majority of its voters have had an incorrect state.</summary>
-    public bool ExcusesStop(SimulatedNode node) =>
-        world.Excuses.Take(Exemption.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
+    public bool ExemptsStop(SimulatedNode node) =>
+        world.Exemptions.Take(Exemption.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
-    public bool ExcusesUndecided() => world.Excuses.Take(Exemption.WrongStateSpread, LacksRightMajority);
+    public bool ExemptsUndecided() => world.Exemptions.Take(Exemption.WrongStateSpread, LacksRightMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
         && (node.HasDiverged || node.Aftermath == Aftermath.Down);

@@ -26,14 +26,14 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     public LivenessExemptions DeadEnds { get; } = new(world, plan);
 
     /// <summary>Records the exemption if it applies, and returns whether it does.</summary>
-    public bool Take(Exemption excuse, bool applies)
+    public bool Take(Exemption exemption, bool applies)
     {
-        if (applies) _taken.Add(excuse);
+        if (applies) _taken.Add(exemption);
         return applies;
     }
 
     /// <summary>Returns true if this many terms may begin while no fault is injected.</summary>
-    public bool ExcusesElections(long terms) =>
+    public bool ExemptsElections(long terms) =>
         terms <= TermsAtPeaceMax && (Take(Exemption.SlowDisk, DisksMayHang(plan)) || Take(Exemption.SlowLink, LinksMaySeemCut(plan)));
 
     /// <summary>
@@ -43,20 +43,20 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// <param name="leader">The leader that committed the entry.</param>
     /// <param name="entry">The committed entry.</param>
     /// <param name="isQuorum">Returns whether the voters that satisfy a predicate form a quorum.</param>
-    public bool ExcusesQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Exemption.LossNotHeardOf, isQuorum(voter =>
+    public bool ExemptsQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Exemption.LossNotHeardOf, isQuorum(voter =>
         world.Checker.DiskOf((int)voter.Id.Value - 1) is var disk
         && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenNotified(leader, voter.Id)))));
 
     /// <summary>
     /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
     /// </summary>
-    public bool ExcusesClaim(PastCorruption corruptionKind) => Take(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.Doubt));
+    public bool ExemptsClaim(PastCorruption corruptionKind) => Take(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.Doubt));
 
     /// <summary>
     /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the
     /// membership, even those of a node that runs on another cluster's directory.
     /// </summary>
-    public bool ExcusesBlame(MembershipEvent reported) => Take(
+    public bool ExemptsBlame(MembershipEvent reported) => Take(
         Exemption.BlamedByOtherCluster,
         reported is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
 
@@ -64,7 +64,7 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// Returns true if a node may keep <paramref name="surplus"/> more snapshots than configured. A process may end before it has removed one snapshot, and a
     /// power loss may bring back another. They are removed by the next snapshot, not at startup.
     /// </summary>
-    public bool ExcusesSnapshots(SimulatedNode node, int surplus) =>
+    public bool ExemptsSnapshots(SimulatedNode node, int surplus) =>
         Take(Exemption.SnapshotsLeftOver, node.IncarnationNumber > 1 && node.IncarnationOfLastSave != node.IncarnationNumber && surplus <= SurplusSnapshotsMax);
 
     /// <summary>

@@ -15,7 +15,7 @@ namespace DEngine.Simulation.Hardships;
 internal sealed class BackgroundFaults(SimulatedWorld world, RunPlan plan)
 {
     private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 3);
-    private int _left = plan.HardshipFaults;
+    private int _left = plan.BackgroundFaultCount;
     private TimeSpan _lastEndsAt;
 
     public bool AreOver => _left == 0 && world.Queue.Now >= _lastEndsAt;
@@ -30,7 +30,7 @@ internal sealed class BackgroundFaults(SimulatedWorld world, RunPlan plan)
     {
         if (_left == 0) return;
         TimeSpan pause = _random.Between(new TimeSpan(1), Timeout * 8 / (1 << (int)_random.Next(8)));
-        world.Queue.FirstAfter(pause, new SimulationEvent(EventKind.HardshipFault));
+        world.Queue.FirstAfter(pause, new SimulationEvent(EventKind.BackgroundFault));
     }
 
     public void OnDue()

@@ -65,12 +65,12 @@ internal sealed class LastingFaultRun
         (long term, int filled) = (_world.HighestTerm(), _values.Count);
         SimulatedNode? follower = Has(LastingFault.LostDisk | LastingFault.SmallerDisk) ? _members.SelectFollower() : null;
         long received = follower?.BulkBytesReceived ?? 0;
-        _world.HardshipFaults.ScheduleNext();
+        _world.BackgroundFaults.ScheduleNext();
         Strike(follower);
 
         // After an ordinary fault, the quorum may need a member that first has to receive the whole state.
-        var progress = new QuorumProgressChecker(_world, _plan, _members, (Timeout * 10) + (_plan.HardshipFaults > 0 ? TransferTime : TimeSpan.Zero));
-        if (BitOperations.PopCount((uint)_plan.Hardship) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
+        var progress = new QuorumProgressChecker(_world, _plan, _members, (Timeout * 10) + (_plan.BackgroundFaultCount > 0 ? TransferTime : TimeSpan.Zero));
+        if (BitOperations.PopCount((uint)_plan.LastingFault) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
 
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
         bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
@@ -85,7 +85,7 @@ internal sealed class LastingFaultRun
         }
 
         if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
-        if (_plan is { Hardship: LastingFault.LostDisk, HardshipFaults: 0 }
+        if (_plan is { LastingFault: LastingFault.LostDisk, BackgroundFaultCount: 0 }
             && FindWaste(_world.HighestTerm() - term, follower!.BulkBytesReceived - received) is { } waste)
         {
             return Ending.StuckIf($"PRICE {waste} to replace {follower.Id}");
@@ -96,7 +96,7 @@ internal sealed class LastingFaultRun
         return _world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, Phases.DescribeLoss(_world)) : Ending.Passed;
     }
 
-    private bool Has(LastingFault anyOf) => (_plan.Hardship & anyOf) != 0;
+    private bool Has(LastingFault anyOf) => (_plan.LastingFault & anyOf) != 0;
 
     private void Fill()
     {
@@ -215,7 +215,7 @@ internal sealed class LastingFaultRun
     /// <summary>Returns whether the ordinary faults are over, and then cancels the disk faults that they have left armed.</summary>
     private bool DisarmIfCalm()
     {
-        if (!_world.HardshipFaults.AreOver) return false;
+        if (!_world.BackgroundFaults.AreOver) return false;
         foreach (SimulatedNode node in _world.Nodes) node.Faults.Disarm();
         return true;
     }
@@ -242,5 +242,5 @@ internal sealed class LastingFaultRun
         _world.AdvanceTo(end);
     }
 
-    private Ending NoWayOut(string what) => Ending.StuckIf($"OUT {what} after {_plan.Hardship}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
+    private Ending NoWayOut(string what) => Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
 }

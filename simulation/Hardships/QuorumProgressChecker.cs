@@ -20,7 +20,7 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
     private long _indexOwed;
     private bool _hasWritten;
 
-    public bool IsQuorumHealthy => (plan.Hardship & (LastingFault.FullDisks | LastingFault.MissingPages)) == 0
+    public bool IsQuorumHealthy => (plan.LastingFault & (LastingFault.FullDisks | LastingFault.MissingPages)) == 0
         && world.Members.IsQuorum(voter => IsHealthy(world.Nodes[(int)voter.Value - 1]));
 
     /// <summary>Checks progress. Call it after each write.</summary>
@@ -29,7 +29,7 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
     {
         _hasWritten |= isAcknowledged;
         SimulatedNode? lagging = Array.Find(world.Nodes.ToArray(), node => IsHealthy(node) && !(node.Node?.AppliedIndex >= _indexOwed));
-        if (_since is null || !world.HardshipFaults.AreOver || !IsQuorumHealthy || (_hasWritten && lagging is null))
+        if (_since is null || !world.BackgroundFaults.AreOver || !IsQuorumHealthy || (_hasWritten && lagging is null))
         {
             (_since, _indexOwed, _hasWritten) = (world.Queue.Now, world.States.LastIndex, false);
         }
@@ -37,7 +37,7 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
         {
             string failure = _hasWritten ? $"{lagging!.Id} has not applied entry {_indexOwed}" : "no write has succeeded";
             throw new ViolationException(
-                $"OUT {failure} within {limit.TotalSeconds:F3} s, although a quorum is healthy during {plan.Hardship}: {Phases.Describe(world)}");
+                $"OUT {failure} within {limit.TotalSeconds:F3} s, although a quorum is healthy during {plan.LastingFault}: {Phases.Describe(world)}");
         }
     }
 

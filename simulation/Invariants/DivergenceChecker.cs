@@ -50,7 +50,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     public void OnStopped(SimulatedNode node, string reason)
     {
         _wasWrong[node.Position] |= node.HasDiverged;
-        if (!node.HasDiverged && !cluster.Excuses.WrongStates.ExcusesStop(node))
+        if (!node.HasDiverged && !cluster.Exemptions.WrongStates.ExemptsStop(node))
             throw new ViolationException($"DIG {node.Id} stops although its state is correct: {reason}");
     }
 
@@ -64,7 +64,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running || StaysInDoubt(node)) continue;
-            if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Excuses.WrongStates.ExcusesUndecided()) continue;
+            if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Exemptions.WrongStates.ExemptsUndecided()) continue;
             if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} continues with a diverged state, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0)
                 throw new ViolationException($"DIG {node.Id} still has an unresolved digest mismatch at entry {running.DoubtIndex} although a majority is correct");

@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Invariants;
 /// Checks what nodes report about their recoveries against what they have actually lost. A node that has lost what it acknowledged must report this, no other
 /// node may, and a loss is accepted only when a majority is affected (Y1, Y3).
 /// </summary>
-internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker excuses, int nodeCount)
+internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker exemptions, int nodeCount)
 {
     private readonly long[] _acceptedBefore = new long[nodeCount];
     private readonly bool[] _hasLostMajority = new bool[nodeCount];
@@ -46,7 +46,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         // record.
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !corruptionKind.HasFlag(PastCorruption.IncarnationRecord))
             throw new ViolationException($"REC {node} reports that it has lost entries, but its machine has not lost power");
-        if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !excuses.ExcusesClaim(corruptionKind))
+        if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !exemptions.ExemptsClaim(corruptionKind))
             throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
@@ -74,7 +74,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
                 disk.IsLossAccepted = true;
                 CheckLoss(position, node, log, happened);
-                excuses.Losses.OnAccepted(log, isRequestedByAdmin: happened.Stage == RecoveryStage.LossOrdered);
+                exemptions.Losses.OnAccepted(log, isRequestedByAdmin: happened.Stage == RecoveryStage.LossOrdered);
                 break;
             case RecoveryStage.Filled:
                 if (happened.Last == log.Last && disk.FindMissing(log) is { } missing)

@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants;
 /// Checks every node after every event, and throws a <see cref="ViolationException"/> at the first violated invariant. Unlike any node, it sees all nodes at
 /// once, and remembers the past.
 /// </summary>
-internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandOutcomeChecker commands, ExemptionTracker excuses, Membership? formed)
+internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandOutcomeChecker commands, ExemptionTracker exemptions, Membership? formed)
 {
     /// <summary>The number of accepted data losses that a cluster's log remembers, as documented in docs/operating/recovery.md.</summary>
     private const int LossesRemembered = 16;
@@ -283,11 +283,11 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         // Delayed votes may elect a leader of a past term. Only the entries that were committed in terms before its own are required to be in its log (paper
         // §5.4.3).
         RaftLog log = node.Raft.Log;
-        excuses.Losses.OnElected(change.Term);
+        exemptions.Losses.OnElected(change.Term);
         List<LogPosition> missing = Committed.FindAll(position => !Has(log, position) && _committedInTerm[position] < change.Term);
         if (missing.Count == 0) return;
         LogPosition last = log.LastAtOrBelow(log.LastIndex, change.Term - 1);
-        if (!excuses.Losses.ExcusesLeader(log, last)) throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {missing[0]}");
+        if (!exemptions.Losses.ExemptsLeader(log, last)) throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {missing[0]}");
         _givenUp.UnionWith(missing.Where(position => position > last));
     }
 
@@ -364,7 +364,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         commands.Rejections.OnCommitted(position, hasEffect: branch.At(position.Index).Outcome.Status == ModelOutcome.Applied);
         if (branch != branches.Current) return;
         commands.OnCommitted(entry);
-        excuses.Losses.OnCommitted(position);
+        exemptions.Losses.OnCommitted(position);
     }
 
     /// <summary>
@@ -376,7 +376,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         RaftNode raft = node.Raft;
         LogPosition last = branches.Current.Last;
         bool isNewer = raft.Term > _committedInTerm[last];
-        if (!(isNewer ? excuses.Losses.ExcusesFork(raft.Term) : excuses.Losses.ExcusesCommit(node.Id, raft.Term)))
+        if (!(isNewer ? exemptions.Losses.ExemptsFork(raft.Term) : exemptions.Losses.ExemptsCommit(node.Id, raft.Term)))
             throw new ViolationException($"CI {node.Id} committed {position} where {CommittedAt(Math.Min(position.Index, last.Index))} was committed before");
         if (!isNewer) return branches.CreateSideBranch(branches.Of(previous), previous.Index);
         branches.Fork(branches.Of(previous), previous.Index);
@@ -388,7 +388,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     {
         LogPosition position = entry.Position;
         if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
-        if (excuses.ExcusesQuorum(node.Id, position, isHeld => IsDecided(node, entry, isHeld))) return;
+        if (exemptions.ExemptsQuorum(node.Id, position, isHeld => IsDecided(node, entry, isHeld))) return;
         IEnumerable<string> holders = Enumerable.Range(0, nodeCount).Where(holder => Disks[holder].Holds(position)).Select(holder => $"n{holder + 1}");
         throw new ViolationException($"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
     }

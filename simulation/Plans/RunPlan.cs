@@ -100,10 +100,10 @@ public sealed record RunPlan
     internal ApplicationPlan Application { get; init; }
 
     /// <summary>The run's lasting faults, which replace the phases in which everything heals. A run with a lasting fault needs a client.</summary>
-    internal LastingFault Hardship { get; init; }
+    internal LastingFault LastingFault { get; init; }
 
-    /// <summary>The number of ordinary faults that are injected during the <see cref="Hardship"/>.</summary>
-    internal int HardshipFaults { get; init; }
+    /// <summary>The number of ordinary faults that are injected during the <see cref="LastingFault"/>.</summary>
+    internal int BackgroundFaultCount { get; init; }
 
     /// <summary>The store bounds from the node options. The larger history limits that may replace the default one are scaled down in proportion.</summary>
     internal StoreBounds StoreBounds => Node.Store with { PagedHistoryBytesMax = 4 * Node.Store.HistoryBytesMax, ClientHistoryBytesMax = 16 * Node.Store.HistoryBytesMax };

@@ -58,7 +58,7 @@ internal static class FailureReport
         if (plan.Node.Memory is not null) yield return "memory budget";
         if (plan.Disk.Flush is not null) yield return "memory-first log";
         if (plan.Disk.Scrub is not null) yield return "scrub";
-        if (plan.Hardship != LastingFault.None) yield return $"hardship {plan.Hardship}";
+        if (plan.LastingFault != LastingFault.None) yield return $"hardship {plan.LastingFault}";
         for (int node = 0; node < plan.Aftermath.Count; node++)
         {
             if (plan.Aftermath[node] != Aftermath.Whole) yield return $"n{node + 1} stays {plan.Aftermath[node]}";

@@ -133,7 +133,7 @@ internal static class LeftoverChecker
             if (name.EndsWith(".part", StringComparison.Ordinal)) parts++;
         }
 
-        if (whole > wanted && !world.Excuses.ExcusesSnapshots(node, whole - wanted)) return $"keeps {whole} snapshots; it should keep {wanted}";
+        if (whole > wanted && !world.Exemptions.ExemptsSnapshots(node, whole - wanted)) return $"keeps {whole} snapshots; it should keep {wanted}";
         return parts > 1 ? $"keeps parts of {parts} snapshots; only one at a time is allowed" : "";
     }
 

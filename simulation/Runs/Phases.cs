@@ -32,14 +32,14 @@ internal static class Phases
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
         world.Settle();
-        if (plan.Hardship == LastingFault.SlowCommands) return new SlowdownRun(world, plan).Run();
-        if (plan.Hardship != LastingFault.None && plan.Workload.ClientCount > 0) return new LastingFaultRun(world, plan).Run();
+        if (plan.LastingFault == LastingFault.SlowCommands) return new SlowdownRun(world, plan).Run();
+        if (plan.LastingFault != LastingFault.None && plan.Workload.ClientCount > 0) return new LastingFaultRun(world, plan).Run();
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 
         // Lost data can justify a lack of progress. It does not justify an excessive cost, leftover data or unrepaired corruption.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
-        if (world.Excuses.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
+        if (world.Exemptions.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
 
         // By design, no node can continue. The responses that were given up to this point are still checked.
         CompareDigests(world);
@@ -71,9 +71,9 @@ internal static class Phases
         if (plan.Machine?.CreatePartner is not null) world.Machine!.MayRunTimersAndCalls = false;
 
         // No node can become the leader in this state, so there is no backlog to wait for.
-        ExemptionTracker excuses = world.Excuses;
-        if (!isDone && (excuses.DeadEnds.LacksQuorumOfDisks || excuses.WrongStates.LacksRightMajority
-            || (excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
+        ExemptionTracker exemptions = world.Exemptions;
+        if (!isDone && (exemptions.DeadEnds.LacksQuorumOfDisks || exemptions.WrongStates.LacksRightMajority
+            || (exemptions.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
             bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
@@ -109,7 +109,7 @@ internal static class Phases
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + peace, leases.Look);
         string busy = world.Passes.FindBusy(peace);
-        bool isPeace = world.HighestTerm() <= term + (mayHandOver ? 1 : 0) || world.Excuses.ExcusesElections(world.HighestTerm() - term);
+        bool isPeace = world.HighestTerm() <= term + (mayHandOver ? 1 : 0) || world.Exemptions.ExemptsElections(world.HighestTerm() - term);
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
             return $"LIVE unstable leadership: term {term} has become {world.HighestTerm()} although a quorum has no faults: {Describe(world)}";
 
@@ -127,7 +127,7 @@ internal static class Phases
         world.CheckResponses();
         world.Divergence.CheckEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
-        if (uncompared.Length > 0 && !world.Excuses.WrongStates.ExcusesUndecided()) return uncompared;
+        if (uncompared.Length > 0 && !world.Exemptions.WrongStates.ExemptsUndecided()) return uncompared;
         string corruption = ScrubChecker.FindCorruption(world, plan);
         if (corruption.Length > 0) return corruption;
         return Operate(world, plan, bound, quiet);
@@ -270,7 +270,7 @@ internal static class Phases
             if (!world.TakesPart(node) || (leader >= 0 && world.Network.IsCut(leader, node.Position))) continue;
             if (node.Node is not { } running) return false;
             if (last < 0) last = running.Raft.LastIndexOfLog();
-            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Excuses.DeadEnds.IsRepairPostponed(node))) return false;
+            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Exemptions.DeadEnds.IsRepairPostponed(node))) return false;
             if (running.PendingWrites != 0 || running.PendingReads != 0 || !MachineOperator.IsAtRest(node)) return false;
         }
 

@@ -51,7 +51,7 @@ public sealed record RunResult(
     /// </summary>
     public bool NeededOperator { get; init; }
 
-    internal IReadOnlyCollection<Exemption> Excuses { get; init; } = [];
+    internal IReadOnlyCollection<Exemption> Exemptions { get; init; } = [];
 
     /// <summary>The exception that caused a violation, or null if a checker found the violation directly.</summary>
     internal Exception? Cause { get; init; }

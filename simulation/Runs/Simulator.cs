@@ -62,7 +62,7 @@ public static class Simulator
         {
             NeededOperator = world.HasAcceptedLoss,
             Cause = cause,
-            Excuses = world.Excuses.Taken,
+            Exemptions = world.Exemptions.Taken,
             Contents = world.Contents.Finish(world),
         };
     }

@@ -249,8 +249,8 @@ internal sealed partial class SimulatedWorld
             case EventKind.Strike:
                 ((SwarmNemesis)_nemesis).OnStrike((int)due.Number, due.From);
                 break;
-            case EventKind.HardshipFault:
-                HardshipFaults.OnDue();
+            case EventKind.BackgroundFault:
+                BackgroundFaults.OnDue();
                 break;
             case EventKind.ThreadReads:
                 ((SwarmNemesis)_nemesis).OnThreadReads();

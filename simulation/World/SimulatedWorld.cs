@@ -61,7 +61,7 @@ internal sealed partial class SimulatedWorld
         Addresses = new SimulatedAddresses(plan);
         AdminRequests = new AdminRequestChecker(this, plan);
         Administrators = new AdministratorChecker(this, plan);
-        Excuses = new ExemptionTracker(this, plan);
+        Exemptions = new ExemptionTracker(this, plan);
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandOutcomeChecker(Branches);
@@ -78,14 +78,14 @@ internal sealed partial class SimulatedWorld
         ];
         _formed = new Membership(members, history: FormedHistory(), level: FeatureLevel.First);
         _configuredMembers = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
-        Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Excuses, plan.IsForming ? null : _formed);
+        Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Exemptions, plan.IsForming ? null : _formed);
         Levels = new LevelChecker(Checker);
         WallClocks = new WallClocks(plan);
         Times = new TimeChecker(this, plan);
         Accounts = new ReplicationProgressChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
-        HardshipFaults = new BackgroundFaults(this, plan);
+        BackgroundFaults = new BackgroundFaults(this, plan);
         Floods = new FloodChecker(this, plan);
         Rounds = new RoundChecker(plan.NodeCount);
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
@@ -100,7 +100,7 @@ internal sealed partial class SimulatedWorld
         Holders = new LockHolders(this, plan);
         Reads = new ReadConsistencyChecker(plan.NodeCount);
         Divergence = new DivergenceChecker(this, plan.NodeCount);
-        Recoveries = new RecoveryChecker(Checker, Excuses, plan.NodeCount);
+        Recoveries = new RecoveryChecker(Checker, Exemptions, plan.NodeCount);
         _nodes = new SimulatedNode[plan.NodeCount];
         for (int i = 0; i < _nodes.Length; i++) _nodes[i] = new SimulatedNode(this, plan, i);
         _clients = new SimulatedClient[plan.Workload.ClientCount];
@@ -134,7 +134,7 @@ internal sealed partial class SimulatedWorld
 
     public LimitsChecker Limits { get; }
 
-    public BackgroundFaults HardshipFaults { get; }
+    public BackgroundFaults BackgroundFaults { get; }
 
     public FloodChecker Floods { get; }
 
@@ -215,7 +215,7 @@ internal sealed partial class SimulatedWorld
 
     public RunCoverage Contents { get; } = new();
 
-    public ExemptionTracker Excuses { get; }
+    public ExemptionTracker Exemptions { get; }
 
     public CommittedBranches Branches { get; }
 

@@ -99,7 +99,7 @@ internal enum EventKind : byte
     Strike,
 
     /// <summary>A decision that injects an ordinary fault during a lasting fault.</summary>
-    HardshipFault,
+    BackgroundFault,
 
     /// <summary>A decision that begins the next operation of client <c>Number</c>.</summary>
     ClientBegins,

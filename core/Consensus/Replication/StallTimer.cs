@@ -47,9 +47,9 @@ internal sealed class StallTimer(TimeSpan electionTimeout)
     public void Update(Sample sample, bool waitsForLeader, bool isStrict)
     {
         bool hasAdvanced = sample.Match > _last.Match || sample.SnapshotProgress > _last.SnapshotProgress;
-        bool isExcused = sample.IsResponding && !isStrict;
-        if (hasAdvanced || (isExcused && !_last.IsResponding)) Restart();
-        else if (!(isExcused && waitsForLeader)) Elapsed += sample.At - _last.At;
+        bool isExempt = sample.IsResponding && !isStrict;
+        if (hasAdvanced || (isExempt && !_last.IsResponding)) Restart();
+        else if (!(isExempt && waitsForLeader)) Elapsed += sample.At - _last.At;
         _last = isStrict ? sample with { SnapshotProgress = Math.Max(sample.SnapshotProgress, _last.SnapshotProgress) } : sample;
     }
 

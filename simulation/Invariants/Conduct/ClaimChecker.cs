@@ -26,7 +26,7 @@ internal static class ClaimChecker
             MembershipStage.OtherCluster => world.Nodes.ToArray().Any(other => other.HasChangedDirectory),
             _ => true,
         };
-        if (!isTrue && !world.Excuses.ExcusesBlame(reported))
+        if (!isTrue && !world.Exemptions.ExemptsBlame(reported))
             throw new ViolationException($"TOLD {node.Id} reports {reported.Stage} {reported.Peer}, but no such thing has happened");
     }
 

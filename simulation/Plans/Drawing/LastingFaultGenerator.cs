@@ -39,7 +39,7 @@ internal static class LastingFaultGenerator
         RunPlan plan = GenerateCluster(seed, ref random);
 
         // The first rotation through the kinds, and every third one after it, has no other faults. The cost of a transfer is checked only in those runs.
-        if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { HardshipFaults = (int)new RandomStreams(seed).Of(Concern.Hardship, 4).Between(2, 12) };
+        if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { BackgroundFaultCount = (int)new RandomStreams(seed).Of(Concern.Hardship, 4).Between(2, 12) };
         return WithKind(plan, (seed - FirstSeed) / Spacing % Kinds, ref random);
     }
 
@@ -47,20 +47,20 @@ internal static class LastingFaultGenerator
     {
         0 => WithSlowReads(plan, ref random),
         1 => WithSmallDisks(plan, ref random),
-        2 => plan with { Hardship = LastingFault.MissingPages },
+        2 => plan with { LastingFault = LastingFault.MissingPages },
         3 => WithThinLinks(plan, ref random),
-        4 => plan with { Hardship = LastingFault.FailingReads },
+        4 => plan with { LastingFault = LastingFault.FailingReads },
         5 => WithSavesDuringTransfer(WithThinLinks(plan, ref random), ref random),
         6 => WithSmallerDisk(plan, ref random),
-        _ => plan with { Hardship = LastingFault.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
+        _ => plan with { LastingFault = LastingFault.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
     };
 
     private static RunPlan GeneratePair(ulong seed)
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Hardship);
         RunPlan plan = WithKind(GenerateCluster(seed, ref random), (seed - FirstPairSeed) / Spacing % PairKinds, ref random);
-        LastingFault[] partners = PartnersOf(plan.Hardship);
-        LastingFault both = plan.Hardship | partners[random.Next(partners.Length)];
+        LastingFault[] partners = PartnersOf(plan.LastingFault);
+        LastingFault both = plan.LastingFault | partners[random.Next(partners.Length)];
 
         // A member that is down, empty or without its snapshot does not vote, and the others must still be a quorum.
         LastingFault notVoting = LastingFault.MemberDown | LastingFault.LostDisk | LastingFault.SmallerDisk | LastingFault.MissingPages
@@ -69,8 +69,8 @@ internal static class LastingFaultGenerator
         bool scrubs = both.HasFlag(LastingFault.CorruptedState) && random.Chance(0.8);
         return plan with
         {
-            Hardship = both,
-            HardshipFaults = random.Chance(0.5) ? 0 : (int)random.Between(2, 12),
+            LastingFault = both,
+            BackgroundFaultCount = random.Chance(0.5) ? 0 : (int)random.Between(2, 12),
             NodeCount = nodes,
             Aftermath = new Aftermath[nodes],
             Disk = plan.Disk with { Scrub = scrubs ? new ScrubLimits(100_000, TimeSpan.FromSeconds(random.Between(5, 30)), 4096) : null },
@@ -138,7 +138,7 @@ internal static class LastingFaultGenerator
         TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).Promise.CommandTime;
         return plan with
         {
-            Hardship = LastingFault.SlowCommands,
+            LastingFault = LastingFault.SlowCommands,
             NodeCount = 3,
             Aftermath = new Aftermath[3],
             Pages = default,
@@ -166,7 +166,7 @@ internal static class LastingFaultGenerator
     /// <summary>Adds a lost disk, and slows reads so that reading all the values takes several election timeouts.</summary>
     private static RunPlan WithSlowReads(RunPlan plan, ref DeterministicRandom random) => plan with
     {
-        Hardship = LastingFault.LostDisk,
+        LastingFault = LastingFault.LostDisk,
         Disk = plan.Disk with { ReadLatency = TimeSpan.FromMilliseconds(random.Between(20, 60)) },
         Workload = plan.Workload with { KeyCount = (int)random.Between(200, 300) },
         Pages = plan.Pages with { PageBytes = 512 },
@@ -180,7 +180,7 @@ internal static class LastingFaultGenerator
         int width = (int)random.Between(2000, 4000), chunk = width * (int)random.Between(1, 8) / 2;
         return plan with
         {
-            Hardship = LastingFault.LostDisk,
+            LastingFault = LastingFault.LostDisk,
             Network = plan.Network with { BytesPerSecond = width },
             Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ChunkBytes = chunk, WindowBytes = 4 * chunk } },
             Workload = plan.Workload with { ValueLengthMax = 1000 },
@@ -202,7 +202,7 @@ internal static class LastingFaultGenerator
     /// </summary>
     private static RunPlan WithSmallerDisk(RunPlan plan, ref DeterministicRandom random) => WithMargins(plan) with
     {
-        Hardship = LastingFault.SmallerDisk,
+        LastingFault = LastingFault.SmallerDisk,
         Pages = random.Chance(0.3) ? default : plan.Pages,
         Workload = plan.Workload with { ValueLengthMax = (int)random.Between(2000, 4000) },
         Node = plan.Node with { Snapshots = WithMargins(plan).Node.Snapshots with { EntriesMax = 10_000, RetainedEntries = 0 } },
@@ -214,7 +214,7 @@ internal static class LastingFaultGenerator
         plan = WithMargins(plan);
         return plan with
         {
-            Hardship = LastingFault.FullDisks,
+            LastingFault = LastingFault.FullDisks,
             NodeCount = nodes,
             Aftermath = new Aftermath[nodes],
             Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10 },

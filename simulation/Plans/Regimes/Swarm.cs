@@ -29,10 +29,10 @@ internal static class Swarm
         DeterministicRandom moments = new RandomStreams(seed).Of(Concern.Moments);
         plan = plan with { Faults = plan.Faults with { Moments = FaultPlan.GenerateMoments(ref moments), RotsEverywhere = moments.Chance(0.25) } };
         plan = plan with { Node = plan.Node with { Snapshots = SnapshotGenerator.Generate(seed, plan.Node.Raft.ElectionTimeoutMin) } };
-        RunPlan ofRegime = EchoGenerator.Generate(OvertakingGenerator.Generate(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
+        RunPlan withProfile = EchoGenerator.Generate(OvertakingGenerator.Generate(nodes > 1 ? WithFaultProfile(plan, scale, ref random) : plan, scale));
 
         // Several of a profile's features require processes to be terminated.
-        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Generate(plan, scale) : ofRegime;
+        plan = withProfile.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Generate(plan, scale) : withProfile;
         plan = PartsGenerator.Generate(CorruptionGenerator.Generate(MembershipGenerator.Generate(WrongEffectGenerator.Generate(PersistenceGenerator.Generate(ScrubGenerator.Generate(plan), scale)))));
         plan = PreferenceGenerator.Generate(LostVolumeGenerator.Generate(plan));
         plan = ForgeGenerator.Generate(DirectoriesGenerator.Generate(NativeClientPlan.Generate(DiskSpaceGenerator.Generate(StopGenerator.Generate(plan), scale))));
@@ -43,7 +43,7 @@ internal static class Swarm
         return ViewsGenerator.Generate(ServiceGenerator.Generate(plan));
     }
 
-    private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>
+    private static RunPlan WithFaultProfile(RunPlan plan, long scale, ref DeterministicRandom random) =>
         random.Next(20) switch
         {
             < 4 => LeadershipFaultProfiles.ContestTerms(plan, scale, ref random),

@@ -184,8 +184,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("wild-clocks", p => p.Clocks.IsBounded ? "no" : "yes", (p, w) => p with { Clocks = p.Clocks with { IsBounded = !YesNo(w) } }),
         Count("n1-timeouts", p => p.TimeoutsOfFirst, (p, n) => p with { TimeoutsOfFirst = n }, 1, 100),
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
-        new("hardship", p => LastingFaultText.Write(p.Hardship), (p, w) => WithHardship(p, LastingFaultText.Read(w))),
-        Count("hardship-faults", p => p.HardshipFaults, (p, n) => p with { HardshipFaults = n }, 0, 100),
+        new("hardship", p => LastingFaultText.Write(p.LastingFault), (p, w) => WithLastingFault(p, LastingFaultText.Read(w))),
+        Count("hardship-faults", p => p.BackgroundFaultCount, (p, n) => p with { BackgroundFaultCount = n }, 0, 100),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 
@@ -274,8 +274,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     /// <summary>
     /// Sets the lasting fault. Slow commands need a state machine, so one is added for scenarios from earlier releases, which do not name any.
     /// </summary>
-    private static RunPlan WithHardship(RunPlan plan, LastingFault hardship) =>
-        plan with { Hardship = hardship, Machine = plan.Machine ?? (hardship == LastingFault.SlowCommands ? Ledger.Own : null) };
+    private static RunPlan WithLastingFault(RunPlan plan, LastingFault lastingFault) =>
+        plan with { LastingFault = lastingFault, Machine = plan.Machine ?? (lastingFault == LastingFault.SlowCommands ? Ledger.Own : null) };
 
     private static SecondMachine ReadSecondMachine(Words words) =>
         words.Skip("durable") ? SecondMachine.Durable : YesNo(words) ? SecondMachine.Yes : SecondMachine.No;

@@ -60,7 +60,7 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
 
     void IMachineCallWatcher.OnCall(in MachineCall call)
     {
-        if (world.IsSettled || plan.Hardship == LastingFault.SlowCommands || !IsSlow(call.Member)) _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
+        if (world.IsSettled || plan.LastingFault == LastingFault.SlowCommands || !IsSlow(call.Member)) _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
         else Spend(_random.Between(plan.Application.SlowCallMax / 2, plan.Application.SlowCallMax));
     }
 

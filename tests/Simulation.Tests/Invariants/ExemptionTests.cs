@@ -18,16 +18,16 @@ public sealed class ExemptionTests
     public void A_leader_may_lack_entries_only_after_an_accepted_loss_that_no_disk_covers_and_only_until_the_next_commit()
     {
         var stage = new Stage();
-        (AcceptedLossExemption losses, RaftLog log) = (stage.World.Excuses.Losses, stage.Raft(1).Log);
-        Assert.False(losses.ExcusesLeader(log, log.Last));
+        (AcceptedLossExemption losses, RaftLog log) = (stage.World.Exemptions.Losses, stage.Raft(1).Log);
+        Assert.False(losses.ExemptsLeader(log, log.Last));
         losses.OnAccepted(log, isRequestedByAdmin: false);
         losses.OnElected(2);
-        Assert.False(losses.ExcusesLeader(log, LogPosition.Origin));
-        Assert.False(losses.ExcusesFork(2));
-        Assert.True(losses.ExcusesLeader(log, log.Last));
-        Assert.Equal((false, true, false), (losses.ExcusesFork(1), losses.ExcusesFork(2), losses.ExcusesCommit(Stage.N1, 1)));
+        Assert.False(losses.ExemptsLeader(log, LogPosition.Origin));
+        Assert.False(losses.ExemptsFork(2));
+        Assert.True(losses.ExemptsLeader(log, log.Last));
+        Assert.Equal((false, true, false), (losses.ExemptsFork(1), losses.ExemptsFork(2), losses.ExemptsCommit(Stage.N1, 1)));
         losses.OnCommitted(new LogPosition(2, 2));
-        Assert.Equal((false, false), (losses.ExcusesLeader(log, log.Last), losses.ExcusesFork(2)));
+        Assert.Equal((false, false), (losses.ExemptsLeader(log, log.Last), losses.ExemptsFork(2)));
     }
 
     [Theory]
@@ -40,23 +40,23 @@ public sealed class ExemptionTests
     [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Exemption.OnlyWitnessLeft))]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Exemption.NoSoundState))]
-    public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string excuse)
+    public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string exemption)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
         foreach (var node in stage.World.Nodes) node.LookAtDisk();
-        ExemptionTracker book = stage.World.Excuses;
+        ExemptionTracker book = stage.World.Exemptions;
         book.DeadEnds.Take("LIVE no progress");
-        Assert.Equal(excuse, string.Join(' ', book.Taken));
+        Assert.Equal(exemption, string.Join(' ', book.Taken));
     }
 
     [Theory]
     [InlineData("corrupt n2", false)]
     [InlineData("corrupt n2; corrupt n3", true)]
-    public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExcused)
+    public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExempt)
     {
         var stage = new Stage($"{faults}; {Write}");
-        DivergedStateExemption wrong = stage.World.Excuses.WrongStates;
-        Assert.Equal((isExcused, isExcused), (wrong.ExcusesStop(stage[1]), wrong.ExcusesUndecided()));
+        DivergedStateExemption wrong = stage.World.Exemptions.WrongStates;
+        Assert.Equal((isExempt, isExempt), (wrong.ExemptsStop(stage[1]), wrong.ExemptsUndecided()));
     }
 
     [Theory]
@@ -67,28 +67,28 @@ public sealed class ExemptionTests
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..124ms", 1, "")]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Exemption.SlowLink))]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 13, "")]
-    public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(string settings, long terms, string excuse)
+    public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(string settings, long terms, string exemption)
     {
         var book = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
-        Assert.Equal((excuse.Length > 0, excuse), (book.ExcusesElections(terms), string.Join(' ', book.Taken)));
+        Assert.Equal((exemption.Length > 0, exemption), (book.ExemptsElections(terms), string.Join(' ', book.Taken)));
     }
 
     [Theory]
     [InlineData("isolate n2; propose n1; wait 20ms", false)]
     [InlineData($"propose n1; wait 20ms; isolate n2; crash n2 {Loses}; wait 5ms", true)]
     [InlineData($"propose n1; wait 20ms; drop n1>n2 AppendRequest; crash n2 {Loses}; wait 1s", false)]
-    public void A_leader_may_count_a_node_that_lacks_an_entry_only_if_the_node_had_it_and_has_not_reported_the_loss(string lines, bool isExcused)
+    public void A_leader_may_count_a_node_that_lacks_an_entry_only_if_the_node_had_it_and_has_not_reported_the_loss(string lines, bool isExempt)
     {
         var stage = new Stage(lines, "mem-first yes, flush-entries 1000, flush-interval 60s");
         var voter = new Member(Stage.N2, MembershipRole.Voter);
-        Assert.Equal(isExcused, stage.World.Excuses.ExcusesQuorum(Stage.N1, stage.Raft(1).Log.Last, counts => counts(voter)));
+        Assert.Equal(isExempt, stage.World.Exemptions.ExemptsQuorum(Stage.N1, stage.Raft(1).Log.Last, counts => counts(voter)));
     }
 
     [Fact]
     public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
-        ExemptionTracker book = new Stage().World.Excuses;
-        Assert.Equal((false, true), (book.ExcusesClaim(~PastCorruption.Doubt), book.ExcusesClaim(PastCorruption.Doubt)));
+        ExemptionTracker book = new Stage().World.Exemptions;
+        Assert.Equal((false, true), (book.ExemptsClaim(~PastCorruption.Doubt), book.ExemptsClaim(PastCorruption.Doubt)));
     }
 
     [Theory]
@@ -97,10 +97,10 @@ public sealed class ExemptionTests
     [InlineData("estrange n2 x3 term 2", MembershipStage.Replaced, false, false)]
     [InlineData("estrange n2 x3 term 2", MembershipStage.PeerReplaced, true, false)]
     [InlineData("", MembershipStage.Replaced, true, false)]
-    public void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExcused)
+    public void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExempt)
     {
         var reported = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
-        Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(reported));
+        Assert.Equal(isExempt, new Stage(faults).World.Exemptions.ExemptsBlame(reported));
     }
 
     [Theory]
@@ -108,9 +108,9 @@ public sealed class ExemptionTests
     [InlineData(2, 2, true)]
     [InlineData(2, 3, false)]
     [InlineData(3, 1, false)]
-    public void A_node_may_keep_two_extra_snapshots_only_between_a_restart_and_its_next_save(int node, int surplus, bool isExcused)
+    public void A_node_may_keep_two_extra_snapshots_only_between_a_restart_and_its_next_save(int node, int surplus, bool isExempt)
     {
         var stage = new Stage("crash n2 for 5ms; crash n3 for 5ms; wait 200ms; snapshot n3; wait 100ms");
-        Assert.Equal(isExcused, stage.World.Excuses.ExcusesSnapshots(stage[node], surplus));
+        Assert.Equal(isExempt, stage.World.Exemptions.ExemptsSnapshots(stage[node], surplus));
     }
 }

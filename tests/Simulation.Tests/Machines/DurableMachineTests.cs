@@ -121,14 +121,14 @@ public sealed class DurableMachineTests
     [InlineData(true, NotAtRest, nameof(Exemption.DurableStateLost))]
     [InlineData(true, NoProgress, "")]
     [InlineData(true, "LIVE a lease that no client renews does not end", "")]
-    public void Lost_files_exempt_only_the_outage_of_their_state_machine(bool isLost, string failure, string excuse)
+    public void Lost_files_exempt_only_the_outage_of_their_state_machine(bool isLost, string failure, string exemption)
     {
         var stage = new Stage($"{Checkpointed}; crash n1", $"nodes 1; {Settings}");
         MachineDisk disk = stage[1].Durability!.Disk;
         DeterministicRandom random = default;
         if (isLost) disk.InjectFault(FileFault.Lost, disk, ref random);
         stage.Then("restart n1; wait 2s");
-        Assert.Equal(excuse, ExcuseFor(stage, failure));
+        Assert.Equal(exemption, ExemptionFor(stage, failure));
     }
 
     [Fact]
@@ -139,26 +139,26 @@ public sealed class DurableMachineTests
         DirectoryOf(stage).Corruption = new StorageDamagedException(DurableMachine.Injected);
         stage.Then("wait 1s");
         Assert.NotNull(stage[1].OwnReplica!.Fault);
-        Assert.Equal("", ExcuseFor(stage, NotAtRest));
+        Assert.Equal("", ExemptionFor(stage, NotAtRest));
     }
 
     /// <summary>Node n2 is gone, and n3 needs a snapshot. The wrong time in the files of n1 stands in for a bug that keeps it from committing.</summary>
     [Theory]
     [InlineData(0, "")]
     [InlineData(10, nameof(Exemption.DurableStateLost))]
-    public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string excuse)
+    public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string exemption)
     {
         var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);
         ApplyContext last = LastEntryOf(stage, laterMs: 1, branch: 0);
         RestartWithCommandInFiles(stage, last with { Index = last.Index + entriesAhead });
         stage.Then("restart n3");
-        Assert.Equal(excuse, ExcuseFor(stage, NoProgress));
+        Assert.Equal(exemption, ExemptionFor(stage, NoProgress));
     }
 
-    private static string ExcuseFor(Stage stage, string failure)
+    private static string ExemptionFor(Stage stage, string failure)
     {
-        stage.World.Excuses.DeadEnds.Take(failure);
-        return string.Join(' ', stage.World.Excuses.Taken);
+        stage.World.Exemptions.DeadEnds.Take(failure);
+        return string.Join(' ', stage.World.Exemptions.Taken);
     }
 
     private static StateDirectory DirectoryOf(Stage stage) => stage[1].OwnReplica!.Code!.Durable!.Directories.Current!;

@@ -30,7 +30,7 @@ public sealed class FaultPairTests
     public void A_generated_pair_passes_and_can_be_replayed_as_a_scenario()
     {
         RunPlan plan = Enumerable.Range(1, 500).Select(seed => RunPlan.Draw((ulong)seed))
-            .First(generated => generated is { Hardship: LastingFault.MemberDown | LastingFault.CorruptedState, HardshipFaults: > 0 });
+            .First(generated => generated is { LastingFault: LastingFault.MemberDown | LastingFault.CorruptedState, BackgroundFaultCount: > 0 });
         var recording = new RunScript();
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal("passed", run.Describe());

@@ -26,7 +26,7 @@ public sealed class LastingFaultTests
     public void An_operator_who_follows_the_advice_gets_the_cluster_back(ulong seed)
     {
         RunPlan plan = RunPlan.Draw(seed);
-        Assert.NotEqual(LastingFault.None, plan.Hardship);
+        Assert.NotEqual(LastingFault.None, plan.LastingFault);
         Assert.Equal("passed", Simulator.Run(plan).Describe());
     }
 
@@ -42,12 +42,12 @@ public sealed class LastingFaultTests
     /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
     [Fact]
     public void A_transfer_on_a_slow_link_is_sent_once_although_saves_are_due_from_its_beginning() =>
-        Assert.Equal("passed", Simulator.Run(RunPlan.Draw(367) with { HardshipFaults = 0 }).Describe());
+        Assert.Equal("passed", Simulator.Run(RunPlan.Draw(367) with { BackgroundFaultCount = 0 }).Describe());
 
     [Fact]
     public void A_generated_lasting_fault_can_be_written_as_a_scenario_and_replayed()
     {
-        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(generated => generated.Hardship == LastingFault.MissingPages);
+        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(generated => generated.LastingFault == LastingFault.MissingPages);
         var recording = new RunScript();
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);

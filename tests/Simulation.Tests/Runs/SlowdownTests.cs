@@ -55,7 +55,7 @@ public sealed class SlowdownTests
     private static RunResult Run(ulong seed, TimeSpan commandTime)
     {
         RunPlan plan = RunPlan.Draw(seed);
-        Assert.Equal(LastingFault.SlowCommands, plan.Hardship);
+        Assert.Equal(LastingFault.SlowCommands, plan.LastingFault);
         return Simulator.Run(plan with { Application = plan.Application with { SlowCallMax = commandTime } });
     }
 }

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>A cluster grows from one node to five, under a client that knows only node 1. Only the crash may fail a write.</summary>
 [Trait("Size", "Medium")]
-public sealed class GrowthRegimeTests
+public sealed class ClusterGrowthTests
 {
     private int _written;
 

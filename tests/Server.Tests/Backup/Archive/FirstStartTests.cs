@@ -77,18 +77,18 @@ public sealed class FirstStartTests : IDisposable
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, long revision) = await RunFirstClusterAsync();
-        string[] excused = [.. AsInChart, $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}"];
+        string[] exempted = [.. AsInChart, $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}"];
         using (RealCluster earlier = new(Settings, nodes: 1))
         {
             await RestoreAsync(earlier, "--revision", $"{revision - 1}");
             await AssertRejectedAsync(earlier, AsInChart, $"with revision {revision - 1}");
-            earlier.Start(1, excused);
+            earlier.Start(1, exempted);
             await earlier.PutAsync("order", "cancelled");
             await UntilArchivedAsync(span => span.History != lineage);
         }
 
         using RealCluster rebuilt = new(Settings, nodes: 1);
-        await AssertRejectedAsync(rebuilt, excused, "it would begin empty");
+        await AssertRejectedAsync(rebuilt, exempted, "it would begin empty");
     }
 
     [Fact]

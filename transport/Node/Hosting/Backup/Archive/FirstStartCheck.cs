@@ -96,7 +96,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         ArchiveFile? last = archive.List("").Select(static item => ArchiveFile.TryParse(item.Name)).OfType<ArchiveFile>().Where(file => !isIgnored(file))
             .MaxBy(static file => (file.Last.DateMs, file.Last.Index));
         if (last is null || (last.Last.DateMs, last.Last.Index).CompareTo((start.DateMs, start.Revision)) <= 0) return null;
-        return options.Backup.LeaveBehind is { } excused && PointFinder.IsNamed(last.History, excused) ? null : last;
+        return options.Backup.LeaveBehind is { } exempted && PointFinder.IsNamed(last.History, exempted) ? null : last;
     }
 
     [LoggerMessage(891, LogLevel.Error, "[Node {Node}] This cluster started {Beginning}, but its archive contains a newer state: {Later}. "
