@@ -14,7 +14,7 @@ internal static class Flood
 {
     public const string Command = "tenants-flood", User = "noisy";
 
-    private const int CallersPerFace = 128, Keys = 10_000;
+    private const int CallersPerFrontEnd = 128, Keys = 10_000;
 
     private static readonly string Value = new('x', 100);
 
@@ -26,7 +26,7 @@ internal static class Flood
         http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         await using DEngineClient native = TenantsCommand.Connect(endpoint, User);
         List<Task> callers = [LeakAsync(endpoint, token, connections)];
-        for (int i = 0; i < CallersPerFace; i++)
+        for (int i = 0; i < CallersPerFrontEnd; i++)
         {
             bool grants = i % 2 == 0;
             callers.Add(RepeatAsync(async () => _ = grants ? (await native.GrantLeaseAsync(TimeSpan.FromDays(1))).Id : await native.PutAsync(NextKey(), Value)));

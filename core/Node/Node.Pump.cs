@@ -32,7 +32,7 @@ public sealed partial class Node
             next = Deadline.Earlier(next, _adminClient.NextDeadline);
             next = Deadline.Earlier(next, Machines?.NextDeadline);
             next = Deadline.Earlier(next, _services?.NextDeadline);
-            return Deadline.Earlier(next, _storeKeeper?.NextDeadline).GetValueOrDefault();
+            return Deadline.Earlier(next, _storeMaintenance?.NextDeadline).GetValueOrDefault();
         }
     }
 
@@ -145,7 +145,7 @@ public sealed partial class Node
         (long first, long last) = (AppliedIndex + 1, Math.Min(_raft.CommitIndex, AppliedIndex + _options.ApplyEntriesMax));
         StoreEngine? store = Store;
         long workEnd = (store?.Work ?? 0) + _options.Limits.Of(StepLimit.PassWork, StoreWorkMax);
-        _storeKeeper?.Store.Prepare(_raft.Log, first, last);
+        _storeMaintenance?.Store.Prepare(_raft.Log, first, last);
         (long keptBefore, bool needsValues) = (store?.KeptBytes ?? 0, false);
         for (long index = first; index <= last && !needsValues && _timer.MayApply && (store is null || store.Work < workEnd); index++)
             needsValues = !TryApply(_raft.Log[index], store);
@@ -161,7 +161,7 @@ public sealed partial class Node
         if (_pages is not null && !_pages.MayApply(entry)) return false;
         ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
         _saves.OnApplied(entry);
-        _storeKeeper?.Ages.OnApplied(store!.Header.Revision, _applier.Time);
+        _storeMaintenance?.Ages.OnApplied(store!.Header.Revision, _applier.Time);
         _digests.OnApplied(entry.Index);
         _proposed.OnApplied(entry.Position, status, reply);
         return true;
@@ -212,7 +212,7 @@ public sealed partial class Node
         _quotas.Tick();
         _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
         _pages?.Tick(now);
-        _storeKeeper?.Tick(_applier.Applied, _condition.MayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
+        _storeMaintenance?.Tick(_applier.Applied, _condition.MayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
     }
 
     private void SaveIfDue(TimeSpan now)
@@ -232,7 +232,7 @@ public sealed partial class Node
             IsSaving = _saves.IsSaving,
             IsStateCorrupted = _pages is { IsCorrupted: true },
             IsStateUnavailable = Machines is { HasHaltedDurableReplica: true },
-            StateBytes = (_storeKeeper?.StateBytes ?? 0) + (Machines?.StateBytes ?? 0),
+            StateBytes = (_storeMaintenance?.StateBytes ?? 0) + (Machines?.StateBytes ?? 0),
         },
         now);
 

@@ -166,6 +166,6 @@ public sealed partial class Node
         _digests.OnRestored();
         using (_timer.Time(nameof(IStateMachine.Restore), received.Snapshot.Last.Index)) _applier.Restore(received.Restore, received.Snapshot.Last);
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
-        _storeKeeper?.OnRestored(ages: default, _applier.Time);
+        _storeMaintenance?.OnRestored(ages: default, _applier.Time);
     }
 }

@@ -109,7 +109,7 @@ public sealed partial class Node
     private readonly FullDisks _fullDisks;
 
     // The key-value store and its pages, if the node has them.
-    private readonly StoreMaintenance? _storeKeeper;
+    private readonly StoreMaintenance? _storeMaintenance;
     private readonly StoreMemoryTrimmer? _upkeep;
     private readonly ValueRepairSource? _donor;
     private readonly PageManager? _pages;
@@ -149,7 +149,7 @@ public sealed partial class Node
         { DateMsAt = ports.DateMsAt, BacklogFiles = (IStoreHolder.StoreIn(start.StateMachine) as IPagedStore)?.Backlog };
         _raft.OnStateOpened(isCheckpoint: start.Restore?.IsCheckpoint ?? false, _applier.LacksData);
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
-        _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
+        _addresses = new AddressBook(_raft, ports.Network, nonMemberRetention: _options.Raft.ElectionTimeoutMax * 10);
         _addresses.Refresh(now);
         _sender = new MessageSender(_raft, ports.Network, _addresses);
         _persister = new Persister(_raft, ports.Persistence, _sender);
@@ -179,12 +179,12 @@ public sealed partial class Node
         _adminAuthorizer = new AdminRequestAuthorizer(_raft, _applier, _adminServer);
         _adminClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _adminAuthorizer.Serve, _sender, firstAdminRequestId) { JoinsByItself = _options.JoinsByItself };
 
-        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreMaintenance(store, _raft, _options.Store);
-        _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
-        if (_storeKeeper is not null) _donor = new ValueRepairSource(_storeKeeper.Store, ports.Snapshots, _sender);
-        if (_storeKeeper is not null) _upkeep = new StoreMemoryTrimmer(_storeKeeper.Store, Memory);
-        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageManager(paged, _raft, _applier, ports, _sender, _options.Raft);
-        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
+        if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeMaintenance = new StoreMaintenance(store, _raft, _options.Store);
+        _storeMaintenance?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
+        if (_storeMaintenance is not null) _donor = new ValueRepairSource(_storeMaintenance.Store, ports.Snapshots, _sender);
+        if (_storeMaintenance is not null) _upkeep = new StoreMemoryTrimmer(_storeMaintenance.Store, Memory);
+        if (_storeMaintenance?.Store is IPagedStore paged) _pages = new PageManager(paged, _raft, _applier, ports, _sender, _options.Raft);
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeMaintenance, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         if (_pages is not null)
         {
             var offerSpace = new OfferSpace(_freeSpace, Machines, ports.Observer, _options.Snapshots.RetryInterval);
@@ -193,16 +193,16 @@ public sealed partial class Node
 
         _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer)
         {
-            Store = _storeKeeper,
+            Store = _storeMaintenance,
             Pages = _pages,
             Machines = Machines,
         };
-        if (_storeKeeper is not null) _installs = new InstallScheduler(_raft, _applier, _storeKeeper.Store, Memory, _saves, ports.Snapshots);
+        if (_storeMaintenance is not null) _installs = new InstallScheduler(_raft, _applier, _storeMaintenance.Store, Memory, _saves, ports.Snapshots);
         if (ports.Archive is { } archive)
         {
             var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive)
             {
-                Store = _storeKeeper?.Store,
+                Store = _storeMaintenance?.Store,
                 Runs = new RunSchedule(_raft, _applier, _options.Archive, _options.DigestSpacing),
                 Fulls = new FullBackupSchedule(_raft, _applier, Machines, _options.Archive),
                 Capture = Capture,
@@ -215,7 +215,7 @@ public sealed partial class Node
 
         var copies = new ForwardedCopies();
         var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
-        var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
+        var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeMaintenance, _pages);
         _rejections = new RejectionCounter(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
         _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
         _responder = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
@@ -227,17 +227,17 @@ public sealed partial class Node
             [
                 values,
                 new SessionCheck(_raft, Access),
-                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeKeeper is not null, Machines),
-                new LevelCheck(_raft, _storeKeeper),
+                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeMaintenance is not null, Machines),
+                new LevelCheck(_raft, _storeMaintenance),
                 new MachineCheck(Id, _applier, _timer, backlog, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
-                _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
-                _quotas = new QuotaCheck(_raft, _applier, Memory, _storeKeeper),
+                _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeMaintenance),
+                _quotas = new QuotaCheck(_raft, _applier, Memory, _storeMaintenance),
             ],
             Values = values,
             JsonChecks = _jsonChecks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
             Timer = _timer,
-            Store = _storeKeeper,
+            Store = _storeMaintenance,
         };
 
         Machines?.OnStarting();
@@ -365,7 +365,7 @@ public sealed partial class Node
     internal MachineManager? Machines { get; }
 
     /// <summary>The store's engine, for its statistics, or null if the node has no key-value store.</summary>
-    internal StoreEngine? Store => _storeKeeper?.Engine;
+    internal StoreEngine? Store => _storeMaintenance?.Engine;
 
     /// <summary>The paged store, for its statistics, or null if the store has no pages.</summary>
     internal IPagedStore? Pages => _pages?.Store;

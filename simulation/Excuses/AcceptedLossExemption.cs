@@ -87,9 +87,9 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     private LogPosition Kept(RaftLog log)
     {
         Membership?[] memberships = [world.Checker.CommittedMembership, _isRequestedByAdmin ? world.Checker.MembershipIn(log)?.Membership : null];
-        SimulatedNode[] keepers = [.. world.Nodes.ToArray().Where(node => memberships.All(members => members is null || Keeps(node, members)))];
+        SimulatedNode[] holders = [.. world.Nodes.ToArray().Where(node => memberships.All(members => members is null || Keeps(node, members)))];
         CommittedStates states = world.States;
-        return states.Positions.FindLast(entry => keepers.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));
+        return states.Positions.FindLast(entry => holders.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));
     }
 
     /// <summary>

@@ -81,8 +81,8 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     private void OnVote(Node voter, long term, NodeId candidate, NodeIdentity directory)
     {
         // A node that has a member's ID but is not that member has no vote (Z4). While a cluster is being formed, there are no members yet.
-        bool isStranger = checker.CommittedMembership is not null && !checker.Knows(voter.Raft.Identity);
-        if (isStranger && _formed.Contains((directory, term)))
+        bool isNonMember = checker.CommittedMembership is not null && !checker.Knows(voter.Raft.Identity);
+        if (isNonMember && _formed.Contains((directory, term)))
             throw new ViolationException($"IDN {voter.Id} votes for {candidate} in term {term}, on a directory that no member is known by");
         directories.OnVote(voter.Id, candidate, term);
         if (!_votes.TryAdd((voter.Raft.Identity, term), (candidate, directory)) && _votes[(voter.Raft.Identity, term)] != (candidate, directory))

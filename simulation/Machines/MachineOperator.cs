@@ -35,7 +35,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     public MachineControl? Decide(SimulatedNode leader)
     {
         TimeSpan now = world.Queue.Now;
-        if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper)
+        if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } manager)
             return null;
         _nextAt = now + _pause;
 
@@ -49,7 +49,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         }
 
         // A leader whose durable replica has halted sends no snapshot, so a member that needs one can never offer a current state.
-        bool IsStranded(SimulatedNode node) => keeper.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
+        bool IsStranded(SimulatedNode node) => manager.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.HasForeignDirectory && IsLinked(leader, node)
@@ -64,7 +64,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
             return new MachineControl.Adopt(books.Name, members[_adoptions++ % members.Length].Id);
         }
 
-        int Announced(NodeId member) => keeper.Set.Registry.CodeOf(member, books.Name)?.Version ?? 0;
+        int Announced(NodeId member) => manager.Set.Registry.CodeOf(member, books.Name)?.Version ?? 0;
         bool isDue = leader.Node.Raft.Membership.Members.ToArray().All(member => member.IsWitness || Announced(member.Id) > record.Code.Version);
 
         _raisableSince = isDue ? _raisableSince ?? now : null;

@@ -16,7 +16,7 @@ internal static class AdminResponseChecker
 {
     private const int AdminRequestsMax = 16;
 
-    private static readonly NodeId Stranger = new(99);
+    private static readonly NodeId NonMember = new(99);
 
     /// <param name="world">A cluster whose faults have ended, and whose nodes have addresses.</param>
     /// <param name="leader">The cluster's leader.</param>
@@ -59,9 +59,9 @@ internal static class AdminResponseChecker
     {
         Membership members = world.Members;
         yield return (MemberOrder.Transfer(leader.Id), OrderStatus.Done);
-        yield return (MemberOrder.Transfer(Stranger), OrderStatus.NotMember);
+        yield return (MemberOrder.Transfer(NonMember), OrderStatus.NotMember);
         yield return (MemberOrder.Change([follower.Id], []), OrderStatus.Done);
-        yield return (MemberOrder.Change([], [Stranger]), OrderStatus.NotMember);
+        yield return (MemberOrder.Change([], [NonMember]), OrderStatus.NotMember);
         yield return (MemberOrder.Change([], members.Voters.ToArray()), OrderStatus.LastVoter);
         yield return (MemberOrder.Join(follower.Id, address: null), OrderStatus.Done);
         yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(follower.Id).Address), OrderStatus.Done);

@@ -201,10 +201,10 @@ internal sealed class LockHolder : IClientPort, IWireUser
         Txn take = Txn.If(Txn.CreateRevision(KeyRange.Prefix(Prefix)).Is(0)).Then(Txn.Put(key, $"{_index}.{_lastId}", new() { Lease = lease.Id }));
         Ask(new StoreCommand.Transact(take), reply =>
         {
-            if (lease.Keeper.IsLost) return;
+            if (lease.Scheduler.IsLost) return;
             if (reply is not { Status: StoreStatus.Ok })
             {
-                lease.Keeper.Release(Now);
+                lease.Scheduler.Release(Now);
             }
             else if (!reply.Succeeded)
             {
@@ -215,7 +215,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
             {
                 _world.Holders.Checker.OnLockAcquired(Name, HeldKey = key, _plan.TimeToLive, fencing: reply.Index, lease.Id);
                 if (_world.Holders.BrokenLocks > 0) _poller = new KeyPoller(_plan.TimeToLive, KeyPoller.AnyCreateRevision, seenAt: reply.Index, Now);
-                if (_plan.HoldTimeMax is { } held) Later(() => lease.Keeper.Release(Now), held);
+                if (_plan.HoldTimeMax is { } held) Later(() => lease.Scheduler.Release(Now), held);
             }
         });
     }
@@ -230,7 +230,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         PollStep step = poller.Tick(Now);
         if (poller.IsGone || step == PollStep.GiveUp)
         {
-            _leases[^1].Keeper.Release(Now);
+            _leases[^1].Scheduler.Release(Now);
         }
         else if (step == PollStep.Read)
         {
@@ -265,7 +265,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         }
         while (TryAct());
 
-        WakeAt(_leases.Select(lease => lease.Keeper.NextDeadline).Concat([_next?.At, _router.NextDeadline, _poller?.NextDeadline]).Min() ?? TimeSpan.MaxValue);
+        WakeAt(_leases.Select(lease => lease.Scheduler.NextDeadline).Concat([_next?.At, _router.NextDeadline, _poller?.NextDeadline]).Min() ?? TimeSpan.MaxValue);
     }
 
     private void WakeAt(TimeSpan next)
@@ -290,33 +290,33 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     private void Keep(Lease lease)
     {
-        (LeaseRenewalScheduler keeper, TimeSpan sentAt) = (lease.Keeper, Now);
-        if (_isDone) keeper.Release(Now);
-        LeaseSteps steps = keeper.Tick(Now);
+        (LeaseRenewalScheduler scheduler, TimeSpan sentAt) = (lease.Scheduler, Now);
+        if (_isDone) scheduler.Release(Now);
+        LeaseSteps steps = scheduler.Tick(Now);
         if (steps.HasFlag(LeaseSteps.Lose))
         {
             Disbelieve();
-            keeper.Release(Now);
+            scheduler.Release(Now);
             Later(Grant);
         }
 
-        if (steps.HasFlag(LeaseSteps.LeaveNode)) _router.LeaveIfSilent(keeper.RenewalTimeout, Now);
+        if (steps.HasFlag(LeaseSteps.LeaveNode)) _router.LeaveIfSilent(scheduler.RenewalTimeout, Now);
         if (steps.HasFlag(LeaseSteps.Renew)) Ask(new StoreCommand.Renew([lease.Id]), OnRenewal);
         if (steps.HasFlag(LeaseSteps.Revoke)) Ask(new StoreCommand.Revoke(lease.Id), OnRevocation);
 
         void OnRenewal(StoreReply? reply)
         {
-            if (reply is not { Status: StoreStatus.Ok }) keeper.OnRenewalFailed(sentAt, Now);
-            else if (reply.Detail == 0) keeper.OnGone();
-            else keeper.OnRenewed(sentAt, Now);
+            if (reply is not { Status: StoreStatus.Ok }) scheduler.OnRenewalFailed(sentAt, Now);
+            else if (reply.Detail == 0) scheduler.OnGone();
+            else scheduler.OnRenewed(sentAt, Now);
         }
 
         void OnRevocation(StoreReply? reply)
         {
-            if (reply is null) keeper.OnRevocationFailed(Now);
+            if (reply is null) scheduler.OnRevocationFailed(Now);
             else _leases.Remove(lease);
         }
     }
 
-    private sealed record Lease(long Id, LeaseRenewalScheduler Keeper);
+    private sealed record Lease(long Id, LeaseRenewalScheduler Scheduler);
 }

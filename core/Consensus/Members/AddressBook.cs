@@ -18,12 +18,12 @@ public sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
 /// </summary>
 /// <param name="raft">The node.</param>
 /// <param name="network">The network, which is notified of each change of the routes.</param>
-/// <param name="guestTime">How long a link is kept after its last use, unless the log or the configuration file names the node.</param>
-internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan guestTime)
+/// <param name="nonMemberRetention">How long a link is kept after its last use, unless the log or the configuration file names the node.</param>
+internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan nonMemberRetention)
 {
-    private const int GuestsMax = 32;
+    private const int NonMembersMax = 32;
 
-    private readonly List<NonMember> _guests = [];
+    private readonly List<NonMember> _nonMembers = [];
     private PeerRoute[] _routes = [];
     private Membership? _members;
     private int _peerChanges;
@@ -38,9 +38,9 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
     public void Refresh(TimeSpan now)
     {
         _now = now;
-        bool hasExpired = _guests.Count > 0 && _guests[0].Until <= now;
+        bool hasExpired = _nonMembers.Count > 0 && _nonMembers[0].Until <= now;
         if (!hasExpired && _members == raft.Membership && _peerChanges == raft.PeerChanges) return;
-        while (_guests.Count > 0 && _guests[0].Until <= now) _guests.RemoveAt(0);
+        while (_nonMembers.Count > 0 && _nonMembers[0].Until <= now) _nonMembers.RemoveAt(0);
         Publish();
     }
 
@@ -63,12 +63,12 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
     /// <returns>Whether the routes change.</returns>
     private bool Remember(NodeId peer, string? hint, bool isFirst = false)
     {
-        int at = _guests.FindIndex(guest => guest.Peer == peer);
-        NonMember before = at < 0 ? default : _guests[at];
+        int at = _nonMembers.FindIndex(nonMember => nonMember.Peer == peer);
+        NonMember before = at < 0 ? default : _nonMembers[at];
         hint ??= before.Hint;
         isFirst |= before.IsFirst && hint == before.Hint;
-        if (at >= 0 || _guests.Count == GuestsMax) _guests.RemoveAt(Math.Max(at, 0));
-        _guests.Add(new NonMember(peer, hint, isFirst, _now + guestTime));
+        if (at >= 0 || _nonMembers.Count == NonMembersMax) _nonMembers.RemoveAt(Math.Max(at, 0));
+        _nonMembers.Add(new NonMember(peer, hint, isFirst, _now + nonMemberRetention));
         return at < 0 || hint != before.Hint || isFirst != before.IsFirst;
     }
 
@@ -86,14 +86,14 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
         bool isOwnCluster = _members is { IsInitial: false, Members: [var only] } && only.Id == raft.Id;
         IEnumerable<Member> listed = raft.Listed.Members.ToArray().Where(member => !raft.Membership.WasRemoved(member.Id));
         Member[] named = [.. _members.Members, .. listed.Where(member => !(isOwnCluster && raft.Listed.IsAlone(member.Id)))];
-        IEnumerable<NodeId> peers = named.Select(member => member.Id).Union(_guests.Select(guest => guest.Peer));
+        IEnumerable<NodeId> peers = named.Select(member => member.Id).Union(_nonMembers.Select(nonMember => nonMember.Peer));
         _routes = [.. peers.Where(peer => peer != raft.Id).Select(RouteTo).Where(route => route.Addresses.Count > 0)];
         network.SetRoutes(_routes);
     }
 
     private PeerRoute RouteTo(NodeId peer)
     {
-        (_, string? hint, bool isFirst, _) = _guests.Find(guest => guest.Peer == peer);
+        (_, string? hint, bool isFirst, _) = _nonMembers.Find(nonMember => nonMember.Peer == peer);
         string?[] addresses = [isFirst ? hint : null, raft.Membership.FindOrDefault(peer).Address, hint, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
         return new PeerRoute(peer, [.. addresses.OfType<string>().Distinct()]);
     }

@@ -297,11 +297,11 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     public bool Remembers(ClassifiedCommand command, string user) => set.Find(command.Named) is { IsRunning: true, Code.Service: { } service }
         && command.ReadServiceCommand() is ServiceCommand.Call call && service.Remembers(call, user, raft.Membership.Level);
 
-    public MachineGate GateOf(Replica replica) => CareOf(replica).Gate;
+    public MachineGate GateOf(Replica replica) => ContextOf(replica).Gate;
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>
-        replica.IsRunning ? replica.Outage is null || CareOf(replica).Gate.MayBeDecided : replica.IsRecovering || CareOf(replica).Transfer.IsPromising(now);
+        replica.IsRunning ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided : replica.IsRecovering || ContextOf(replica).Transfer.IsPromising(now);
 
     /// <summary>
     /// Describes the recovery progress of a replica that is not running. Returns null if the replica is running or no recovery is in progress.
@@ -311,7 +311,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         { IsRunning: true } => null,
         { Steps: var (taken, count) } => $"The node is replaying the commands that its new state is missing, and has applied {taken} of {count}.",
         { IsRecovering: true } => "The node is rebuilding the state.",
-        _ => CareOf(replica).Transfer.Progress switch
+        _ => ContextOf(replica).Transfer.Progress switch
         {
             null => null,
             (var source, _, 0) => $"The node is waiting for node {source.Value} to prepare its state.",
@@ -348,17 +348,17 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         {
             replica.HaltIfHotReloaded(applied.Index);
             CommitAppliedEntries(replica);
-            ReplicaContext care = CareOf(replica);
-            RejectsGrowth |= care.Gate.Backpressure.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
-            care.Files?.Tick(applied, isFetching: care.Transfer.Progress is not null, now);
-            care.Source.Tick(now);
-            care.Transfer.Tick(applied.Index, now);
-            BeginJob(replica, care, applied, now);
-            if (mayPropose && NextWord(replica, care, now) is { } word && (word != care.LastProposed || now >= care.RetryAt))
+            ReplicaContext context = ContextOf(replica);
+            RejectsGrowth |= context.Gate.Backpressure.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
+            context.Files?.Tick(applied, isFetching: context.Transfer.Progress is not null, now);
+            context.Source.Tick(now);
+            context.Transfer.Tick(applied.Index, now);
+            BeginJob(replica, context, applied, now);
+            if (mayPropose && NextWord(replica, context, now) is { } word && (word != context.LastProposed || now >= context.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
-                care.Repeats = word == care.LastProposed && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
-                (care.LastProposed, care.RetryAt) = (word, now + (RetryInterval * (1 << care.Repeats)));
+                context.Repeats = word == context.LastProposed && !raft.IsLeader ? Math.Min(context.Repeats + 1, 6) : 0;
+                (context.LastProposed, context.RetryAt) = (word, now + (RetryInterval * (1 << context.Repeats)));
                 submit(word.ToBytes());
             }
         }
@@ -373,7 +373,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (job is DirectoryDeletion { Warning: { } warning }) set.QueueEvent(warning);
         using (job)
         {
-            foreach (Replica replica in set.Replicas) OnJobDone(replica, CareOf(replica), job, now);
+            foreach (Replica replica in set.Replicas) OnJobDone(replica, ContextOf(replica), job, now);
         }
 
         set.NeedsAttention = true;
@@ -399,14 +399,14 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     public void OnStateRequest(NodeId from, in StateRequest request, TimeSpan now)
     {
         if (!IsActive || set.Find(request.Name) is not { } replica) return;
-        CareOf(replica).Source.OnRequest(from, request, set.PublishedIndex, now);
+        ContextOf(replica).Source.OnRequest(from, request, set.PublishedIndex, now);
         set.NeedsAttention |= replica.IsOfferWanted;
     }
 
     public void OnStateChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
         if (!IsActive || set.Find(chunk.Name) is not { } replica) return;
-        CareOf(replica).Transfer.OnChunk(from, chunk, bytes, now);
+        ContextOf(replica).Transfer.OnChunk(from, chunk, bytes, now);
         set.NeedsAttention |= replica.IsRecovering;
     }
 
@@ -418,7 +418,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
-    private ReplicaContext CareOf(Replica replica) => _cares.TryGetValue(replica, out ReplicaContext? care) ? care : _cares[replica] = new ReplicaContext(
+    private ReplicaContext ContextOf(Replica replica) => _cares.TryGetValue(replica, out ReplicaContext? context) ? context : _cares[replica] = new ReplicaContext(
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
@@ -438,21 +438,21 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     {
         foreach (Replica replica in set.Replicas)
         {
-            if (replica.Uses(image) || CareOf(replica).Transfer.Uses(image)) return true;
+            if (replica.Uses(image) || ContextOf(replica).Transfer.Uses(image)) return true;
         }
 
         return false;
     }
 
     /// <summary>Handles a finished job for one replica. Does nothing if the job belongs to another replica or is obsolete.</summary>
-    private void OnJobDone(Replica replica, ReplicaContext care, MachineJob job, TimeSpan now)
+    private void OnJobDone(Replica replica, ReplicaContext context, MachineJob job, TimeSpan now)
     {
-        if (job is MachineJob.Load load) care.Source.OnLoaded(load, set.PublishedIndex, now);
-        if (!(job is MachineJob.Append append ? care.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
-        if (job is MachineJob.Read) care.StateCheckAt = now + ((now - care.JobBegunAt) * StateCheckShare);
+        if (job is MachineJob.Load load) context.Source.OnLoaded(load, set.PublishedIndex, now);
+        if (!(job is MachineJob.Append append ? context.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
+        if (job is MachineJob.Read) context.StateCheckAt = now + ((now - context.JobBegunAt) * StateCheckShare);
         if (job.Failure is not { } failure) return;
-        if (job is MachineJob.ReadFromSnapshot) care.RecallAt = now + options.Snapshots.RetryInterval;
-        if (job is MachineJob.Read { Written: not null }) care.Source.OnOfferFailed(failure, now);
+        if (job is MachineJob.ReadFromSnapshot) context.RecallAt = now + options.Snapshots.RetryInterval;
+        if (job is MachineJob.Read { Written: not null }) context.Source.OnOfferFailed(failure, now);
         string? work = job switch
         {
             MachineJob.Read { Written: not null } => "offer",
@@ -509,16 +509,16 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         }
     }
 
-    private void BeginJob(Replica replica, ReplicaContext care, LogPosition applied, TimeSpan now)
+    private void BeginJob(Replica replica, ReplicaContext context, LogPosition applied, TimeSpan now)
     {
-        if (replica.BeginJob(now >= care.RecallAt ? raft.Snapshot : default) is not { } job) return;
-        if (job is MachineJob.Read { Written: not null }) care.Source.OnOffering(applied);
-        care.JobBegunAt = now;
+        if (replica.BeginJob(now >= context.RecallAt ? raft.Snapshot : default) is not { } job) return;
+        if (job is MachineJob.Read { Written: not null }) context.Source.OnOffering(applied);
+        context.JobBegunAt = now;
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
 
     /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
-    private MachineControl? NextWord(Replica replica, ReplicaContext care, TimeSpan now)
+    private MachineControl? NextWord(Replica replica, ReplicaContext context, TimeSpan now)
     {
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
@@ -527,13 +527,13 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (replica.LatestCheckResult is { } checkResult && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);
 
-        if (comparison.CheckIndex != care.CheckIndex) (care.CheckIndex, care.CheckSeenAt) = (comparison.CheckIndex, now);
+        if (comparison.CheckIndex != context.CheckIndex) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
         if (!raft.IsLeader || !replica.IsRunning || replica.IsBusy) return null;
 
         // A new check invalidates the responses to the previous one, for which slower nodes may still be hashing.
-        TimeSpan checkAt = care.CheckIndex == 0 ? now : care.CheckSeenAt + options.DigestInterval;
-        if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), care.StateCheckAt);
-        bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= care.StateCheckAt;
+        TimeSpan checkAt = context.CheckIndex == 0 ? now : context.CheckSeenAt + options.DigestInterval;
+        if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), context.StateCheckAt);
+        bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= context.StateCheckAt;
         return now >= checkAt && (withState || comparison.AreRepliesUnchecked) ? new MachineControl.Check(replica.Name, withState) : null;
 
         static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;

@@ -202,9 +202,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// omit time without a leader, and time before the node had the oldest unarchived entry. It is therefore compared with the lesser of two durations: the
     /// time since this incarnation applied that entry, and the time between that entry and the newest applied one.
     /// </summary>
-    private void CheckClaim(SimulatedNode node, ArchiveManager keeper, Seen seen)
+    private void CheckClaim(SimulatedNode node, ArchiveManager manager, Seen seen)
     {
-        (long claimed, long applied, CommittedStates branch) = (keeper.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
+        (long claimed, long applied, CommittedStates branch) = (manager.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
         if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))
             throw new ViolationException($"ARC {node.Id} reports that revision {claimed} can be restored, but the archive has never been able to restore it");
         long oldest = LastIndexOn(branch, _ever) + 1;
@@ -216,10 +216,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (least > seen.PassAt - seen.AppliedAt[(int)oldest - 1]) least = seen.PassAt - seen.AppliedAt[(int)oldest - 1];
 
         // Allow some slack: the timestamps come from other clocks, and a node computes the age only during its passes, which heartbeats pace.
-        if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
+        if (manager.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
         {
             throw new ViolationException(
-                $"ARC {node.Id} reports the age {keeper.Age.TotalSeconds:F3} s, but revision {oldest} has waited for at least {least.TotalSeconds:F3} s");
+                $"ARC {node.Id} reports the age {manager.Age.TotalSeconds:F3} s, but revision {oldest} has waited for at least {least.TotalSeconds:F3} s");
         }
     }
 

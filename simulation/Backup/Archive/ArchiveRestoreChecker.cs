@@ -138,9 +138,9 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (world.Nodes[leader].Node!.Archive!.Writer.IsFullDue) return "a full backup is due";
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } keeper) continue;
-            if (archive.HasJobOf(node) || keeper.Age > TimeSpan.Zero || keeper.RestorableIndex < last)
-                return $"the archive has all {last} revisions, but {node.Id} reports revision {keeper.RestorableIndex} and the age {keeper.Age.TotalSeconds:F3} s";
+            if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } manager) continue;
+            if (archive.HasJobOf(node) || manager.Age > TimeSpan.Zero || manager.RestorableIndex < last)
+                return $"the archive has all {last} revisions, but {node.Id} reports revision {manager.RestorableIndex} and the age {manager.Age.TotalSeconds:F3} s";
         }
 
         return null;

@@ -15,7 +15,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
     private const int PassesOfLeader = 32;
     private const int PassesOfOthers = 512;
 
-    private static readonly NodeId Stranger = new(99);
+    private static readonly NodeId NonMember = new(99);
 
     private int _passes;
     private int _turn = (int)raft.Incarnation.Starts + (int)raft.Id.Value;
@@ -119,8 +119,8 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         Member[] members = raft.Membership.Members.ToArray();
         Ask(MembershipStatus.Malformed, new MembershipChange(NodeId.None, MembershipTarget.Learner));
         Ask(MembershipStatus.Malformed, new MembershipChange(raft.Id, MembershipTarget.Removed + 1));
-        Ask(MembershipStatus.Malformed, new(Stranger, MembershipTarget.Learner), new(Stranger, MembershipTarget.Learner));
-        Ask(MembershipStatus.NotMember, new MembershipChange(Stranger, _turn % 8 < 4 ? MembershipTarget.Voter : MembershipTarget.Removed));
+        Ask(MembershipStatus.Malformed, new(NonMember, MembershipTarget.Learner), new(NonMember, MembershipTarget.Learner));
+        Ask(MembershipStatus.NotMember, new MembershipChange(NonMember, _turn % 8 < 4 ? MembershipTarget.Voter : MembershipTarget.Removed));
         Ask(MembershipStatus.Unchanged, [.. members.Select(m => new MembershipChange(m.Id, m.IsVoter ? MembershipTarget.Voter : MembershipTarget.Learner))]);
         Ask(MembershipStatus.NoVoterLeft, [.. members.Where(m => !m.IsWitness).Select(m => new MembershipChange(m.Id, MembershipTarget.Learner))]);
         foreach (Member member in members)
@@ -132,7 +132,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
 
     private void AskForTransfers(TimeSpan now)
     {
-        Expect(Stranger, raft.TransferLeadership(Stranger, now), false);
+        Expect(NonMember, raft.TransferLeadership(NonMember, now), false);
         foreach (Member member in raft.Membership.Members)
         {
             bool mayLead = member is { IsVoter: true, IsWitness: false } && raft.ProgressOf(member.Id) is { Counts: true };
@@ -146,11 +146,11 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
             Expect(node, replacement.Advance(raft, now).Reason, raft.IsLeader ? due : ReplacementReason.NotLeader);
         Membership members = raft.Membership;
         if (!raft.IsLeader || !raft.HasTakenPlace(raft.Id)) Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
-        Ask(Stranger, Replacement.Of(Stranger, raft), ReplacementReason.Unknown);
+        Ask(NonMember, Replacement.Of(NonMember, raft), ReplacementReason.Unknown);
 
         // Once there is a snapshot, only the number of voters indicates whether one is missing.
         if (raft.Snapshot.IsNone || (members.Voters.Length > 1 && members.Voters.Length % 2 == 1))
-            Ask(Stranger, new Replacement(Stranger, isListed: true), ReplacementReason.NeverMember);
+            Ask(NonMember, new Replacement(NonMember, isListed: true), ReplacementReason.NeverMember);
         foreach (NodeId removed in members.Removed)
         {
             if (removed != raft.Id && !members.IsMember(removed))

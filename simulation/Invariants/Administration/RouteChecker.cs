@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IReadOnlyList<PeerRoute>> routes)
 {
     /// <summary>The maximum time for which the address of a non-member is kept.</summary>
-    private readonly TimeSpan _guestTime = options.ElectionTimeoutMax * 30;
+    private readonly TimeSpan _nonMemberTime = options.ElectionTimeoutMax * 30;
     private readonly Dictionary<NodeId, TimeSpan> _usedAt = [];
     private readonly HashSet<NodeId> _used = [];
     private readonly bool _mayJoin = raft.Listed.Find(raft.Id) is { IsVoter: false };
@@ -26,7 +26,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     /// <summary>
     /// Until the first pass at or after this time, a route may appear or disappear although nothing has changed. It is null if no route may do so.
     /// </summary>
-    private TimeSpan? _guestsUntil;
+    private TimeSpan? _nonMembersUntil;
 
     /// <summary>Records an admin request or a response to one, which may name any node and any address.</summary>
     public void OnAdminRequest() => _hasAdminRequest = true;
@@ -65,15 +65,15 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
         NoteMembers();
         if (_mayJoin && !raft.Leader.IsNone) _used.Add(raft.Leader);
         if (_hasAdminRequest) _adminRequestAt = now;
-        if (_hasAdminRequest || _used.Count > 0) _guestsUntil = now + _guestTime;
+        if (_hasAdminRequest || _used.Count > 0) _nonMembersUntil = now + _nonMemberTime;
         foreach (NodeId peer in _used) _usedAt[peer] = now;
         _used.Clear();
         _hasAdminRequest = false;
 
         bool hasChanged = !ReferenceEquals(_members, raft.Membership) || _peerChanges != raft.PeerChanges;
         bool isPublished = !ReferenceEquals(_routes, routes());
-        if (isPublished || hasChanged || now >= _guestsUntil) CheckRoutes(now);
-        if (now >= _guestsUntil) _guestsUntil = null;
+        if (isPublished || hasChanged || now >= _nonMembersUntil) CheckRoutes(now);
+        if (now >= _nonMembersUntil) _nonMembersUntil = null;
         (_members, _routes, _peerChanges) = (raft.Membership, routes(), raft.PeerChanges);
     }
 
@@ -92,8 +92,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
             string?[] addresses = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. addresses.OfType<string>().Distinct()] : [];
-            bool isGuest = peer != raft.Id && (now - _adminRequestAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
-            if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))
+            bool isNonMember = peer != raft.Id && (now - _adminRequestAt < _nonMemberTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _nonMemberTime));
+            if (isNonMember ? due.Except(actual).Any() : !actual.SequenceEqual(due))
                 throw Wrong(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
         }
     }

@@ -14,11 +14,11 @@ public sealed class LateAuthenticationTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         EmbeddedEngine engine = await cluster.LeaderAsync();
         using var backup = new MemoryStream();
-        Administrator stranger = await AdmitAsync(engine, user: null);
+        Administrator anonymous = await AdmitAsync(engine, user: null);
         await SecuredCluster.SecureAsync(engine);
 
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(stranger, MembershipAdmin.CreateTransferRequest(1), default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(anonymous, backup, ReadConsistency.Linearizable, default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(anonymous, MembershipAdmin.CreateTransferRequest(1), default)));
         Assert.Equal(0, backup.Length);
     }
 

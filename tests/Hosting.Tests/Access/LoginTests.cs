@@ -27,12 +27,12 @@ public sealed class AuthenticationTests
     public async Task A_long_unauthenticated_request_is_rejected_without_being_read()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Limits.MaxValueBytes = 20_000);
-        await using DEngineClient stranger = cluster.Connect(null), user = cluster.Connect("app");
+        await using DEngineClient anonymous = cluster.Connect(null), user = cluster.Connect("app");
         byte[] beyondTheLimit = new byte[30_000];
         Txn comparison = Txn.If(Txn.Value("own/k").Is(beyondTheLimit));
 
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.PutAsync("own/k"u8.ToArray(), beyondTheLimit).AsTask());
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.CommitAsync(comparison).AsTask());
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => anonymous.PutAsync("own/k"u8.ToArray(), beyondTheLimit).AsTask());
+        await Assert.ThrowsAsync<UnauthenticatedException>(() => anonymous.CommitAsync(comparison).AsTask());
         await Assert.ThrowsAsync<InvalidRequestException>(() => user.PutAsync("own/k"u8.ToArray(), beyondTheLimit).AsTask());
         await Assert.ThrowsAsync<InvalidRequestException>(() => user.CommitAsync(comparison).AsTask());
     }

@@ -11,7 +11,7 @@ public sealed class QueryContextTests
     public async Task A_query_sees_the_same_caller_as_a_command_through_every_API()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1);
-        await using (var stranger = DEngineClient.Connect(cluster.Endpoints[0])) Assert.Null((await stranger.Service("desk").QueryAsync(new Look())).Caller);
+        await using (var anonymous = DEngineClient.Connect(cluster.Endpoints[0])) Assert.Null((await anonymous.Service("desk").QueryAsync(new Look())).Caller);
         await SecuredNode.SecureAsync(cluster[1].Client.Auth);
         await cluster[1].Client.Auth.GrantServicePermissionAsync("app", "desk", ServiceAccess.Commands | ServiceAccess.Queries);
         Assert.Null((await cluster[1].Service("desk").QueryAsync(new Look())).Caller);

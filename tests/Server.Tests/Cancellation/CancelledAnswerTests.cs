@@ -47,7 +47,7 @@ public sealed class CancelledResponseTests
 
     /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]
-    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_ends_and_closes_its_view() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_ends_and_closes_its_view() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         foreach (int[] keys in Enumerable.Range(0, 2000).Chunk(125)) await cluster.Trusted.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"long/{key}", $"{key % 97}"))));
         RangeRequest sorted = new(All) { SortTarget = RangeRequest.Types.SortTarget.Value, SortOrder = RangeRequest.Types.SortOrder.Descend, Limit = 1500 };
@@ -64,7 +64,7 @@ public sealed class CancelledResponseTests
 
     /// <summary>Only an open call counts against the node's limits, and keeps the memory that it borrowed for its response.</summary>
     [Fact]
-    public Task A_call_stays_open_while_its_client_does_not_read_an_in_memory_response() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task A_call_stays_open_while_its_client_does_not_read_an_in_memory_response() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         await cluster.Trusted.PutAsync("key", new byte[60_000]);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
@@ -81,7 +81,7 @@ public sealed class CancelledResponseTests
 
     /// <summary>The node has no memory for the long value, so it sends that from a view, after the short response that it has buffered.</summary>
     [Fact]
-    public Task A_native_client_that_disconnects_between_its_responses_leaves_no_connection_or_view_open() => FaceCluster.RunAsync(
+    public Task A_native_client_that_disconnects_between_its_responses_leaves_no_connection_or_view_open() => FrontEndCluster.RunAsync(
         1,
         options => (options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Backpressure.MaxPendingWriteBytes) = (100, 1 << 16, 1 << 20),
         async cluster =>
@@ -91,7 +91,7 @@ public sealed class CancelledResponseTests
             for (int round = 0; round < 20; round++)
             {
                 Task[] reads;
-                await using (DEngineClient client = (DEngineClient)cluster.Connect(Face.Native))
+                await using (DEngineClient client = (DEngineClient)cluster.Connect(FrontEnd.Native))
                 {
                     reads = [.. Enumerable.Range(0, 40).Select(read => client.GetRangeAsync(KeyRange.Prefix(read % 2 == 0 ? "short" : "long/")).AsTask())];
                     await reads[round % 4];
@@ -108,9 +108,9 @@ public sealed class CancelledResponseTests
         : method.Contains("txn", StringComparison.OrdinalIgnoreCase) ? Twice
         : new DEngine.Etcd.Rpc.WatchRequest { CreateRequest = new() { Key = All.Key, RangeEnd = All.RangeEnd, StartRevision = 1, PrevKv = true, Fragment = inFragments } };
 
-    private static bool HasOpenView(FaceCluster cluster) => cluster.Leader.Parts.Store.Service.Store!.Views.HasRevocable;
+    private static bool HasOpenView(FrontEndCluster cluster) => cluster.Leader.Parts.Store.Service.Store!.Views.HasRevocable;
 
-    private static Task LeaveEverywhereAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    private static Task LeaveEverywhereAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];
         await cluster.Trusted.CommitAsync(Txn.Do(Enumerable.Range(0, Values).Select(static key => Txn.Put($"long/{key}", new string('v', ValueBytes)))));

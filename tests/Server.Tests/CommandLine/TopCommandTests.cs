@@ -10,9 +10,9 @@ public sealed class TopCommandTests
 {
     [Theory]
     [Faces]
-    public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
-        IKeyValueClient client = cluster.Connect(face);
+        IKeyValueClient client = cluster.Connect(frontEnd);
         for (int i = 0; i < 2; i++) await cluster.Trusted.PutAsync($"blobs/{i}", new byte[25_000]);
         JsonNode top = null!;
         await Waiting.UntilAsync(async () =>
@@ -24,7 +24,7 @@ public sealed class TopCommandTests
             return (Most("requests"), Most("bytes"), Most("errors")) == ("users:", "blobs/", "leased/") && Rate(top["total"]!, "bytes") > 199_000 / ((double)top["seconds"]! + 0.5);
         }, () => top.ToJsonString());
 
-        Assert.Equal(face == Face.Embedded ? "application" : "127.0.0.1", (string?)top["callers"]![0]!["address"]);
+        Assert.Equal(frontEnd == FrontEnd.Embedded ? "application" : "127.0.0.1", (string?)top["callers"]![0]!["address"]);
         Assert.Equal(("blobs/", 50_014), ((string?)top["data"]!["prefixes"]![0]!["keys"]!["prefix"], (long)top["data"]!["prefixes"]![0]!["bytes"]!));
 
         string? Most(string measure) =>
@@ -32,11 +32,11 @@ public sealed class TopCommandTests
     });
 
     [Fact]
-    public Task An_administrator_sees_the_users_of_all_nodes_as_escaped_text_and_a_missing_node_is_reported() => FaceCluster.RunAsync(3, configure: null, async cluster =>
+    public Task An_administrator_sees_the_users_of_all_nodes_as_escaped_text_and_a_missing_node_is_reported() => FrontEndCluster.RunAsync(3, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         (string leader, uint follower) = (cluster.Nodes.Endpoints[(int)cluster.Leader.NodeId - 1], cluster.Follower.NodeId);
-        IKeyValueClient app = cluster.Connect(Face.Native, cluster.Follower, "app");
+        IKeyValueClient app = cluster.Connect(FrontEnd.Native, cluster.Follower, "app");
         for (int i = 0; i < 2; i++) await app.GrantLeaseAsync(TimeSpan.FromHours(1));
         await cluster.Trusted.GrantLeaseAsync(TimeSpan.FromHours(1));
         Session shown = null!;
@@ -60,9 +60,9 @@ public sealed class TopCommandTests
     });
 
     [Fact]
-    public Task The_events_of_a_watch_count_as_its_callers_bytes() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task The_events_of_a_watch_count_as_its_callers_bytes() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
-        await using KeyWatch watch = await cluster.Connect(Face.Native).OpenWatchAsync(KeyRange.Prefix("feed/"));
+        await using KeyWatch watch = await cluster.Connect(FrontEnd.Native).OpenWatchAsync(KeyRange.Prefix("feed/"));
         await cluster.Trusted.PutAsync("feed/1", new byte[100_000]);
         await Waiting.UntilAsync(async () => JsonNode.Parse((await TopAsync(cluster.Nodes.Endpoints[0], "--json")).Out)!["callers"]!.AsArray()
             .Any(caller => (string?)caller!["address"] == "127.0.0.1" && Rate(caller["per_second"]!, "bytes") > 5000));

@@ -23,16 +23,16 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
 
     [Theory]
     [Faces]
-    public async Task Each_request_needs_its_permission_and_a_rejected_one_changes_nothing(Face face)
+    public async Task Each_request_needs_its_permission_and_a_rejected_one_changes_nothing(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         List<string> mistakes = [];
         foreach ((string? user, EmbeddedEngine node) in ((string?, EmbeddedEngine)[])[(null, cluster.Follower), (_user, cluster.Follower), (_user, cluster.Leader), ("root", cluster.Follower)])
         {
             long own = await LeaseOfAsync("own/held"), foreign = await LeaseOfAsync("own/a", "other/held", "write/z");
-            foreach ((string name, bool isGranted, Func<Task> request) in Requests(cluster.Connect(face, node, user), own, foreign, await StoreRevisionAsync()))
+            foreach ((string name, bool isGranted, Func<Task> request) in Requests(cluster.Connect(frontEnd, node, user), own, foreign, await StoreRevisionAsync()))
             {
-                string expected = face == Face.Embedded || user == "root" ? Ok : user is null ? ErrorCodes.Unauthenticated : isGranted ? Ok : ErrorCodes.PermissionDenied;
+                string expected = frontEnd == FrontEnd.Embedded || user == "root" ? Ok : user is null ? ErrorCodes.Unauthenticated : isGranted ? Ok : ErrorCodes.PermissionDenied;
                 long before = await StoreRevisionAsync();
                 string outcome = await request().OutcomeAsync();
                 if (outcome != expected) mistakes.Add($"{name} as {user ?? "no user"}: expected {expected}, found {outcome}");
@@ -44,14 +44,14 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public async Task A_new_user_and_a_new_permission_take_effect_immediately_at_a_follower(Face face)
+    [Faces(Except = [FrontEnd.Embedded])]
+    public async Task A_new_user_and_a_new_permission_take_effect_immediately_at_a_follower(FrontEnd frontEnd)
     {
         for (int round = 0; round < 10; round++)
         {
             (string user, string key) = (Fresh(), Fresh());
             await SecuredNode.AddUserAsync(Auth, user, Narrow);
-            IKeyValueClient store = cluster.Connect(face, user: user);
+            IKeyValueClient store = cluster.Connect(frontEnd, user: user);
             await store.PutAsync("own/k", "v");
 
             await Auth.GrantPermissionAsync(user, KeyRange.Prefix(key), KeyAccess.ReadWrite);
@@ -62,11 +62,11 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public async Task A_revoked_permission_immediately_ends_writes_reads_and_watches_at_every_node(Face face)
+    [Faces(Except = [FrontEnd.Embedded])]
+    public async Task A_revoked_permission_immediately_ends_writes_reads_and_watches_at_every_node(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
-        foreach (IKeyValueClient store in cluster.Nodes.Running.Select(node => cluster.Connect(face, node, _user)))
+        foreach (IKeyValueClient store in cluster.Nodes.Running.Select(node => cluster.Connect(frontEnd, node, _user)))
         {
             await Auth.GrantRoleAsync(_user, _user);
             await AssertEndsAsync(store, ErrorCodes.PermissionDenied, () => Auth.RevokeRoleAsync(_user, _user));
@@ -74,26 +74,26 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public async Task Changing_the_password_or_deleting_the_user_ends_an_authenticated_clients_access(Face face)
+    [Faces(Except = [FrontEnd.Embedded])]
+    public async Task Changing_the_password_or_deleting_the_user_ends_an_authenticated_clients_access(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
 
-        await AssertEndsAsync(cluster.Connect(face, user: _user), ErrorCodes.Unauthenticated, () => Auth.ChangePasswordAsync(_user, "another"));
-        await AssertEndsAsync(cluster.Connect(face, cluster.Leader, _user, "another"), ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user), closes: true);
+        await AssertEndsAsync(cluster.Connect(frontEnd, user: _user), ErrorCodes.Unauthenticated, () => Auth.ChangePasswordAsync(_user, "another"));
+        await AssertEndsAsync(cluster.Connect(frontEnd, cluster.Leader, _user, "another"), ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user), closes: true);
     }
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public async Task The_audit_log_records_authentication_and_rejections_with_user_and_address_and_no_secret(Face face)
+    [Faces(Except = [FrontEnd.Embedded])]
+    public async Task The_audit_log_records_authentication_and_rejections_with_user_and_address_and_no_secret(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         EmbeddedEngine node = cluster.Follower;
-        IKeyValueClient store = cluster.Connect(face, node, _user);
+        IKeyValueClient store = cluster.Connect(frontEnd, node, _user);
         long foreign = await LeaseOfAsync("other/held");
         (string Line, Func<Task> Request)[] steps =
         [
-            ("login unauthenticated", () => cluster.Connect(face, node, _user, "secret guess").GetAsync("own/k").AsTask()),
+            ("login unauthenticated", () => cluster.Connect(frontEnd, node, _user, "secret guess").GetAsync("own/k").AsTask()),
             ("login ok", () => store.GetAsync("own/k").AsTask()),
             ("refusal put permission_denied", () => store.PutAsync("other/k", "secret value").AsTask()),
             ("refusal (get|range) permission_denied", () => store.GetAsync("other/k").AsTask()),
@@ -193,7 +193,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     /// <summary>Three nodes that require authentication, each with an audit log in a file.</summary>
-    public sealed class SecuredNodes() : FaceCluster(3, options => options.Auth.AuditLogPath = Path.Combine(options.Cluster.DbRootDir, $"audit{options.Cluster.NodeId}.log"))
+    public sealed class SecuredNodes() : FrontEndCluster(3, options => options.Auth.AuditLogPath = Path.Combine(options.Cluster.DbRootDir, $"audit{options.Cluster.NodeId}.log"))
     {
         /// <summary>Manages users and roles at the leader, so that the followers lag behind its changes.</summary>
         internal StoreAuth Auth { get; private set; } = null!;

@@ -11,9 +11,9 @@ internal static class Cases
     /// <summary>The outcome that is used instead of an error code when the connection fails.</summary>
     public const string Unreachable = "unreachable";
 
-    public static IReadOnlyList<Face> AllFaces { get; } = Enum.GetValues<Face>();
+    public static IReadOnlyList<FrontEnd> AllFrontEnds { get; } = Enum.GetValues<FrontEnd>();
 
-    public static bool IsEtcd(this Face face) => face is Face.Grpc or Face.Gateway;
+    public static bool IsEtcd(this FrontEnd frontEnd) => frontEnd is FrontEnd.Grpc or FrontEnd.Gateway;
 
     /// <summary>A key, prefix or name that no other case has.</summary>
     public static string Fresh() => Guid.NewGuid().ToString("N")[..12];

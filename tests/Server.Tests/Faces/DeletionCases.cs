@@ -12,7 +12,7 @@ public sealed class DeletionCases
     private static readonly KeyRange All = KeyRange.Prefix("k/");
 
     [Fact]
-    public Task A_deletion_beyond_the_budget_is_rejected_and_the_error_suggests_deleting_in_pieces() => FaceCluster.RunAsync(2, Small, async cluster =>
+    public Task A_deletion_beyond_the_budget_is_rejected_and_the_error_suggests_deleting_in_pieces() => FrontEndCluster.RunAsync(2, Small, async cluster =>
     {
         await FillAsync(cluster.Trusted);
         Txn[] tooLarge =
@@ -23,7 +23,7 @@ public sealed class DeletionCases
             If(Exists("none")).Then(Put("other", "v")).Else(Do(Delete(All))),
         ];
 
-        foreach (IKeyValueClient store in AllFaces.Select(face => cluster.Connect(face)))
+        foreach (IKeyValueClient store in AllFrontEnds.Select(frontEnd => cluster.Connect(frontEnd)))
         {
             foreach (Txn deletion in tooLarge)
             {
@@ -32,25 +32,25 @@ public sealed class DeletionCases
             }
         }
 
-        Assert.Equal(ErrorCodes.TooLarge, await cluster.Connect(Face.Native).DeleteRangeAsync(All).OutcomeAsync());
+        Assert.Equal(ErrorCodes.TooLarge, await cluster.Connect(FrontEnd.Native).DeleteRangeAsync(All).OutcomeAsync());
         Assert.Equal(Keys, (await cluster.Leader.GetStatusAsync()).Store.Keys);
         Assert.Equal(956, (await cluster.Trusted.DeleteRangeAsync(Between(0, 956))).Deleted);
     });
 
     [Theory]
-    [InlineData(Face.Embedded)]
-    [InlineData(Face.Native)]
-    public Task A_full_store_is_emptied_in_pieces(Face face) => FaceCluster.RunAsync(2, Small, async cluster =>
+    [InlineData(FrontEnd.Embedded)]
+    [InlineData(FrontEnd.Native)]
+    public Task A_full_store_is_emptied_in_pieces(FrontEnd frontEnd) => FrontEndCluster.RunAsync(2, Small, async cluster =>
     {
         await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(cluster.Trusted, keys: 10 * Keys));
         long keys = (await cluster.Leader.GetStatusAsync()).Store.Keys;
 
-        Assert.True((await cluster.Connect(face).DeleteAsync(KeyOf(0))).Succeeded);
-        Assert.Equal(keys - 1, (await cluster.Connect(face).DeleteAllAsync(All)).Deleted);
+        Assert.True((await cluster.Connect(frontEnd).DeleteAsync(KeyOf(0))).Succeeded);
+        Assert.Equal(keys - 1, (await cluster.Connect(frontEnd).DeleteAllAsync(All)).Deleted);
     });
 
     [Fact]
-    public Task Concurrent_deletions_that_fit_only_individually_take_turns() => FaceCluster.RunAsync(1, Small, async cluster =>
+    public Task Concurrent_deletions_that_fit_only_individually_take_turns() => FrontEndCluster.RunAsync(1, Small, async cluster =>
     {
         const int Piece = 900, Pieces = 10;
         await FillAsync(cluster.Trusted, Piece * Pieces);
@@ -66,7 +66,7 @@ public sealed class DeletionCases
     });
 
     [Fact]
-    public Task A_lease_can_be_revoked_in_a_full_store_because_its_keys_were_charged_for_their_deletion() => FaceCluster.RunAsync(2, Small, async cluster =>
+    public Task A_lease_can_be_revoked_in_a_full_store_because_its_keys_were_charged_for_their_deletion() => FrontEndCluster.RunAsync(2, Small, async cluster =>
     {
         long lease = (await cluster.Trusted.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(cluster.Trusted, 10 * Keys, new PutOptions { Lease = lease }));

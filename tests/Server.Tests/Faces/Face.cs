@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Faces;
 
 /// <summary>A node's front ends. The test cases in this folder use each of them through <see cref="IKeyValueClient"/>.</summary>
-public enum Face
+public enum FrontEnd
 {
     Embedded,
     Native,

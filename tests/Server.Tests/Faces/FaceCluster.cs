@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Server.Tests.Faces;
 
 /// <summary>In-process nodes that serve every front end. The cluster disposes the clients that it creates.</summary>
-public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : IAsyncLifetime
+public class FrontEndCluster(int nodes, Action<DEngineOptions>? configure = null) : IAsyncLifetime
 {
     private readonly ConcurrentQueue<object> _clients = new();
 
@@ -27,9 +27,9 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
     internal static EngineServices ServicesWith(TimeSpan requestTimeout) => new EngineServices { RequestTimeout = requestTimeout }.WithEtcdApi();
 
     /// <summary>Runs a test on a cluster of its own.</summary>
-    internal static async Task RunAsync(int nodes, Action<DEngineOptions>? configure, Func<FaceCluster, Task> test, ILoggerFactory? loggers = null)
+    internal static async Task RunAsync(int nodes, Action<DEngineOptions>? configure, Func<FrontEndCluster, Task> test, ILoggerFactory? loggers = null)
     {
-        FaceCluster cluster = new(nodes, configure) { Loggers = loggers };
+        FrontEndCluster cluster = new(nodes, configure) { Loggers = loggers };
         await cluster.InitializeAsync();
         try
         {
@@ -51,22 +51,22 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
     }
 
     /// <summary>Creates a client that talks to one node only. It authenticates with its first request.</summary>
-    /// <param name="face">The front end to use.</param>
+    /// <param name="frontEnd">The front end to use.</param>
     /// <param name="node">The node to connect to. The default is a follower, whose requests take the longest path.</param>
     /// <param name="user">The user name, or null for an unauthenticated client.</param>
     /// <param name="password">The password. The default is the user's correct password.</param>
     /// <param name="timeout">The request timeout of a native client. The other front ends use the node's.</param>
-    internal IKeyValueClient Connect(Face face, EmbeddedEngine? node = null, string? user = null, string? password = null, TimeSpan? timeout = null)
+    internal IKeyValueClient Connect(FrontEnd frontEnd, EmbeddedEngine? node = null, string? user = null, string? password = null, TimeSpan? timeout = null)
     {
         node ??= Follower;
         string address = Nodes.Endpoints[(int)node.NodeId - 1];
         password ??= user is null ? null : SecuredNode.PasswordOf(user);
-        return face switch
+        return frontEnd switch
         {
-            Face.Embedded => node.Client,
+            FrontEnd.Embedded => node.Client,
 
             // The client's own limits are raised, so that requests reach the node's limits.
-            Face.Native => Owned(new DEngineClient(new DEngineClientOptions
+            FrontEnd.Native => Owned(new DEngineClient(new DEngineClientOptions
             {
                 Endpoints = [address],
                 DiscoversMembers = false,
@@ -77,10 +77,10 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
                 KeyBytesMax = 1 << 16,
                 ValueBytesMax = 2 << 20,
             })),
-            Face.Http => new HttpFace(Owned(new HttpWire(address)), user, password),
-            Face.Grpc => new EtcdFace(Owned(new GrpcWire(address)), user, password),
-            Face.Gateway => new EtcdFace(new GatewayWire(Owned(new HttpWire(address))), user, password),
-            _ => throw new ArgumentOutOfRangeException(nameof(face)),
+            FrontEnd.Http => new HttpFrontEnd(Owned(new HttpWire(address)), user, password),
+            FrontEnd.Grpc => new EtcdFrontEnd(Owned(new GrpcWire(address)), user, password),
+            FrontEnd.Gateway => new EtcdFrontEnd(new GatewayWire(Owned(new HttpWire(address))), user, password),
+            _ => throw new ArgumentOutOfRangeException(nameof(frontEnd)),
         };
     }
 
@@ -93,7 +93,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
 }
 
 /// <summary>Three nodes that the store's test cases share. The cases run sequentially, because some of them compact the history.</summary>
-public sealed class ThreeNodes() : FaceCluster(3)
+public sealed class ThreeNodes() : FrontEndCluster(3)
 {
     [CollectionDefinition(nameof(ThreeNodes))]
     public sealed class Definition : ICollectionFixture<ThreeNodes>;

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Faces;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class FacesAttribute : DataAttribute
 {
-    public Face[] Except { get; set; } = [];
+    public FrontEnd[] Except { get; set; } = [];
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Enum.GetValues<Face>().Except(Except).Select(face => new object[] { face });
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Enum.GetValues<FrontEnd>().Except(Except).Select(frontEnd => new object[] { frontEnd });
 }

@@ -12,16 +12,16 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_key_is_put_replaced_and_deleted_and_every_API_sees_the_same_entry(Face face)
+    public async Task A_key_is_put_replaced_and_deleted_and_every_API_sees_the_same_entry(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         string key = $"{_at}grüß ☺&=%+";
         Assert.Null(await store.GetAsync(key));
         long created = await store.PutAsync(key, "1");
         long replaced = await store.PutAsync(key, "zwölf\n");
 
         Assert.True(replaced > created);
-        foreach (IKeyValueClient other in AllFaces.Select(other => cluster.Connect(other)))
+        foreach (IKeyValueClient other in AllFrontEnds.Select(other => cluster.Connect(other)))
         {
             KeyValueEntry?[] entries =
                 [await other.GetAsync(key), await other.GetAtAsync(key, replaced), (await other.ScanAsync(_at)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry];
@@ -38,9 +38,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task Compare_and_swap_distinguishes_an_absent_key_from_an_empty_value(Face face)
+    public async Task Compare_and_swap_distinguishes_an_absent_key_from_an_empty_value(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         (string? Expected, string Value, bool Succeeds)[] swaps =
             [("", "no", false), (null, "", true), (null, "no", false), ("", "1", true), ("0", "no", false), ("1", "2", true), ("1", "no", false)];
 
@@ -51,9 +51,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task Exactly_one_of_many_concurrent_swaps_succeeds_and_each_caller_gets_its_own_response(Face face)
+    public async Task Exactly_one_of_many_concurrent_swaps_succeeds_and_each_caller_gets_its_own_response(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         int[] callers = [.. Enumerable.Range(0, 40)];
 
         ConditionalResult[] swaps = await Task.WhenAll(callers.Select(i => store.PutIfAbsentAsync(_at, $"{i}").AsTask()));
@@ -66,9 +66,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task An_acknowledged_write_is_read_at_every_node_and_an_eventual_read_does_not_go_back(Face face)
+    public async Task An_acknowledged_write_is_read_at_every_node_and_an_eventual_read_does_not_go_back(FrontEnd frontEnd)
     {
-        IKeyValueClient[] stores = [.. cluster.Nodes.Running.Select(node => cluster.Connect(face, node))];
+        IKeyValueClient[] stores = [.. cluster.Nodes.Running.Select(node => cluster.Connect(frontEnd, node))];
         foreach (IKeyValueClient writer in stores)
         {
             foreach (ReadConsistency? consistency in (ReadConsistency?[])[null, ReadConsistency.Linearizable, ReadConsistency.Lease])
@@ -83,9 +83,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_scan_continues_where_the_previous_page_ended(Face face)
+    public async Task A_scan_continues_where_the_previous_page_ended(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         long written = (await store.CommitAsync(Do(Put($"{_at}c", "3"), Put($"{_at}a", "1"), Put($"{_at}b", "2"), Put($"{_at[..^1]}0", "beside")))).Revision;
 
         ScanPage first = await store.ScanAsync(_at, limit: 2);
@@ -97,9 +97,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_range_supports_bounds_sorting_filters_a_limit_and_a_count_also_in_a_transaction(Face face)
+    public async Task A_range_supports_bounds_sorting_filters_a_limit_and_a_count_also_in_a_transaction(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         await store.PutAsync($"{_at}c", "0");
         long b = await store.PutAsync($"{_at}b", "3");
         long a = await store.PutAsync($"{_at}a", "2");
@@ -140,9 +140,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_key_is_readable_at_a_past_revision_until_that_revision_is_compacted(Face face)
+    public async Task A_key_is_readable_at_a_past_revision_until_that_revision_is_compacted(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         long first = await store.PutAsync(_at, "1"), second = await store.PutAsync(_at, "2"), deleted = (await store.DeleteAsync(_at)).Revision;
         Assert.Equal(("1", null), ((await store.GetAtAsync(_at, first))?.ValueText, await store.GetAtAsync(_at, deleted)));
 
@@ -159,14 +159,14 @@ public sealed class KeyCases(ThreeNodes cluster)
         }
 
         Assert.Null(await store.GetAsync(_at));
-        if (!face.IsEtcd()) Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_at, first).AsTask())).CompactRevision);
+        if (!frontEnd.IsEtcd()) Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_at, first).AsTask())).CompactRevision);
     }
 
     [Theory]
     [Faces]
-    public async Task A_transaction_takes_one_branch_in_one_revision_and_returns_a_response_for_each_operation(Face face)
+    public async Task A_transaction_takes_one_branch_in_one_revision_and_returns_a_response_for_each_operation(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         await store.CommitAsync(Do(Put($"{_at}stock", "3"), Put($"{_at}cart", "book")));
         Txn sale = If(Value($"{_at}stock").Is("3"), Absent($"{_at}order"))
             .Then(
@@ -188,9 +188,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_condition_compares_each_field_and_holds_for_a_range_if_it_does_for_each_key(Face face)
+    public async Task A_condition_compares_each_field_and_holds_for_a_range_if_it_does_for_each_key(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         (string key, string absent, KeyRange both) = ($"{_at}a", $"{_at}absent", KeyRange.Prefix(_at));
         long lease = (await store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         long created = await store.PutAsync(key, "1"), changed = await store.PutAsync(key, "2", new PutOptions { Lease = lease });
@@ -213,9 +213,9 @@ public sealed class KeyCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_transaction_with_a_failing_operation_has_no_effect(Face face)
+    public async Task A_transaction_with_a_failing_operation_has_no_effect(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         (TxnOperation Second, string Code)[] mistakes =
         [
             (Put(_at, "twice"), ErrorCodes.InvalidRequest),

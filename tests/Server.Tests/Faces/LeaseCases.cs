@@ -12,9 +12,9 @@ public sealed class LeaseCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_lease_is_granted_shown_renewed_and_revoked_with_the_keys_that_are_still_on_it(Face face)
+    public async Task A_lease_is_granted_shown_renewed_and_revoked_with_the_keys_that_are_still_on_it(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         LeaseInfo lease = await store.GrantLeaseAsync(Hour);
         PutOptions held = new() { Lease = lease.Id };
         foreach (string key in (string[])["b", "a", "leaves"]) await store.PutAsync(_at + key, "1", held);
@@ -24,7 +24,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
         LeaseInfo shown = (await store.GetLeaseAsync(lease.Id, withKeys: true))!;
         Assert.Equal([$"{_at}a", $"{_at}b"], shown.Keys.Select(key => Encoding.UTF8.GetString(key.Span)));
         Assert.Equal((Hour, Hour, lease.Id), (lease.TimeToLive, shown.TimeToLive, (await store.GetAsync($"{_at}b"))?.Lease));
-        if (!face.IsEtcd()) Assert.Equal((2, 2), (shown.KeyCount, (await store.ListLeasesAsync().SingleAsync(listed => listed.Id == lease.Id)).KeyCount));
+        if (!frontEnd.IsEtcd()) Assert.Equal((2, 2), (shown.KeyCount, (await store.ListLeasesAsync().SingleAsync(listed => listed.Id == lease.Id)).KeyCount));
         Assert.InRange(shown.Remaining, Hour / 2, Hour);
         Assert.Contains(lease.Id, await store.ListLeasesAsync().Select(listed => listed.Id).ToListAsync());
         Assert.Equal(Hour, (await store.RenewLeaseAsync(lease.Id))?.Remaining);
@@ -39,10 +39,10 @@ public sealed class LeaseCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_chosen_id_keeps_all_its_digits_and_is_granted_once(Face face)
+    public async Task A_chosen_id_keeps_all_its_digits_and_is_granted_once(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
-        long id = long.MaxValue - 1 - (int)face, negative = -id;
+        IKeyValueClient store = cluster.Connect(frontEnd);
+        long id = long.MaxValue - 1 - (int)frontEnd, negative = -id;
 
         Assert.Equal(id, (await store.GrantLeaseAsync(Hour, id)).Id);
         Assert.Equal(ErrorCodes.LeaseExists, await store.GrantLeaseAsync(2 * Hour, id).OutcomeAsync());
@@ -52,9 +52,9 @@ public sealed class LeaseCases(ThreeNodes cluster)
     }
 
     [Fact]
-    public Task A_lease_that_is_not_renewed_expires_and_its_keys_are_deleted_in_one_revision() => Task.WhenAll(AllFaces.Select(async face =>
+    public Task A_lease_that_is_not_renewed_expires_and_its_keys_are_deleted_in_one_revision() => Task.WhenAll(AllFrontEnds.Select(async frontEnd =>
     {
-        (IKeyValueClient store, string at) = (cluster.Connect(face), $"{_at}{face}/");
+        (IKeyValueClient store, string at) = (cluster.Connect(frontEnd), $"{_at}{frontEnd}/");
         await using Watching watch = await Watching.BeginAsync(store, KeyRange.Prefix(at));
 
         // On a busy machine the lease may expire before it has keys.
@@ -67,10 +67,10 @@ public sealed class LeaseCases(ThreeNodes cluster)
     }));
 
     [Theory]
-    [Faces(Except = [Face.Grpc, Face.Gateway])]
-    public async Task A_key_with_a_time_to_live_expires_with_its_own_lease(Face face)
+    [Faces(Except = [FrontEnd.Grpc, FrontEnd.Gateway])]
+    public async Task A_key_with_a_time_to_live_expires_with_its_own_lease(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         await using Watching watch = await Watching.BeginAsync(store, _at);
 
         long put = await store.PutAsync(_at, "1", TimeSpan.FromMilliseconds(100));

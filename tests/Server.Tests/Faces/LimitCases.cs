@@ -14,15 +14,15 @@ public sealed class LimitCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task The_largest_key_and_value_are_accepted_and_one_byte_more_is_rejected(Face face)
+    public async Task The_largest_key_and_value_are_accepted_and_one_byte_more_is_rejected(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1536 << 10);
         await store.PutAsync(key, value);
         (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
 
         // A node reports to a native client only that its write is invalid.
-        string rejectedWrite = face == Face.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
+        string rejectedWrite = frontEnd == FrontEnd.Native ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge;
         Task[] writes =
         [
             store.PutAsync(longKey, small).AsTask(), store.PutAsync(key, longValue).AsTask(), store.DeleteAsync(longKey).AsTask(),
@@ -31,7 +31,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         Assert.All(await Task.WhenAll(writes.Select(Cases.OutcomeAsync)), outcome => Assert.Contains(outcome, (string[])[ErrorCodes.TooLarge, rejectedWrite]));
         Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(longKey).OutcomeAsync());
         Assert.Equal(ErrorCodes.TooLarge, await store.CommitAsync(If(Exists(longKey))).OutcomeAsync());
-        if (!face.IsEtcd()) Assert.Equal(ErrorCodes.TooLarge, await Watching.TryAsync(store, longKey).OutcomeAsync());
+        if (!frontEnd.IsEtcd()) Assert.Equal(ErrorCodes.TooLarge, await Watching.TryAsync(store, longKey).OutcomeAsync());
         Assert.Contains(await store.GetAsync(longKey).OutcomeAsync(), (string[])[ErrorCodes.TooLarge, rejectedWrite]);
         Assert.Equal(ErrorCodes.InvalidRequest, await store.PutAsync("", "v").OutcomeAsync());
         Assert.Equal(ErrorCodes.InvalidRequest, await store.GetAsync("").OutcomeAsync());
@@ -40,14 +40,14 @@ public sealed class LimitCases(ThreeNodes cluster)
         Assert.True(entry.Version == 1 && entry.Key.Span.SequenceEqual(key) && entry.Value.Span.SequenceEqual(value));
 
         // Two values of this size exceed the request limit of etcd's API.
-        if (!face.IsEtcd()) Assert.True((await store.CompareAndSwapAsync(key, value, value)).Succeeded);
+        if (!frontEnd.IsEtcd()) Assert.True((await store.CompareAndSwapAsync(key, value, value)).Succeeded);
     }
 
     [Theory]
     [Faces]
-    public async Task A_transaction_has_at_most_128_conditions_128_operations_and_16_levels(Face face)
+    public async Task A_transaction_has_at_most_128_conditions_128_operations_and_16_levels(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         Txn Puts(int count) => Do(Enumerable.Range(0, count).Select(i => Put($"{_at}{i}", "v")));
         Txn Conditions(int count) => If(Enumerable.Repeat(Absent(_at), count)).Then(Put($"{_at}compared", "v"));
         Txn Gets(int count) => Do(Enumerable.Repeat(Get(_at), count));
@@ -61,9 +61,9 @@ public sealed class LimitCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_time_to_live_has_at_most_nine_billion_seconds(Face face)
+    public async Task A_time_to_live_has_at_most_nine_billion_seconds(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         TimeSpan longest = TimeSpan.FromSeconds(9_000_000_000);
 
         Assert.Equal(longest, (await store.GrantLeaseAsync(longest)).TimeToLive);
@@ -71,9 +71,9 @@ public sealed class LimitCases(ThreeNodes cluster)
     }
 
     [Fact]
-    public Task Every_API_applies_the_key_limit_that_the_node_is_configured_with() => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
+    public Task Every_API_applies_the_key_limit_that_the_node_is_configured_with() => FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
     {
-        foreach (IKeyValueClient store in AllFaces.Select(face => small.Connect(face)))
+        foreach (IKeyValueClient store in AllFrontEnds.Select(frontEnd => small.Connect(frontEnd)))
         {
             await store.PutAsync(new string('k', 16), "v");
             Assert.Equal(ErrorCodes.TooLarge, await store.GetRangeAsync(new string('k', 17)).OutcomeAsync());
@@ -82,11 +82,11 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Writes_beyond_the_quota_are_rejected_and_deletions_succeed() => FaceCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
+    public Task Writes_beyond_the_quota_are_rejected_and_deletions_succeed() => FrontEndCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
     {
         await RealCluster.UntilAsync(async () => (await small.Leader.GetStatusAsync()).Store.QuotaBytes > 0);
         string value = new('v', 600);
-        foreach (IKeyValueClient store in AllFaces.Select(face => small.Connect(face)))
+        foreach (IKeyValueClient store in AllFrontEnds.Select(frontEnd => small.Connect(frontEnd)))
         {
             await store.PutAsync("a", value);
 
@@ -100,9 +100,9 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Watches_of_all_APIs_share_one_limit_and_an_ended_watch_frees_its_slot() => FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
+    public Task Watches_of_all_APIs_share_one_limit_and_an_ended_watch_frees_its_slot() => FrontEndCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
     {
-        IKeyValueClient[] stores = [.. AllFaces.Select(face => small.Connect(face))];
+        IKeyValueClient[] stores = [.. AllFrontEnds.Select(frontEnd => small.Connect(frontEnd))];
         foreach (IKeyValueClient holder in stores)
         {
             Task<Watching> place = null!;
@@ -116,22 +116,22 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task An_overloaded_cluster_rejects_requests_and_a_rejected_write_is_not_applied() => FaceCluster.RunAsync(2, OneAtATime, async small =>
+    public Task An_overloaded_cluster_rejects_requests_and_a_rejected_write_is_not_applied() => FrontEndCluster.RunAsync(2, OneAtATime, async small =>
     {
-        foreach (Face face in AllFaces)
+        foreach (FrontEnd frontEnd in AllFrontEnds)
         {
-            IKeyValueClient store = small.Connect(face, small.Leader);
+            IKeyValueClient store = small.Connect(frontEnd, small.Leader);
             List<string> written = [];
             await store.PutAsync(_at, "v");
 
             await FloodAsync(async key =>
             {
-                await store.PutAsync($"{face}/{key}", "v");
-                lock (written) written.Add($"{face}/{key}");
+                await store.PutAsync($"{frontEnd}/{key}", "v");
+                lock (written) written.Add($"{frontEnd}/{key}");
             });
             await FloodAsync(async key => await store.GetAsync(key));
 
-            Assert.Equal(written.Order(StringComparer.Ordinal), await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{face}/")).Select(entry => entry.KeyText).ToListAsync());
+            Assert.Equal(written.Order(StringComparer.Ordinal), await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{frontEnd}/")).Select(entry => entry.KeyText).ToListAsync());
             await store.PutAsync(_at, "served again");
         }
 

@@ -31,7 +31,7 @@ public sealed class OutageCases
     public Task Without_a_leader_only_eventual_reads_are_served_and_each_API_handles_a_fixed_policy_in_its_own_way()
     {
         (ReadPolicy, bool) policy = (ReadPolicy.LinearizableRead, true);
-        return FaceCluster.RunAsync(2, options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
+        return FrontEndCluster.RunAsync(2, options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
         {
             await cluster.Nodes[1].Client.PutAsync("key", Served);
             await cluster.Nodes[1].Client.GetAsync("key");
@@ -39,14 +39,14 @@ public sealed class OutageCases
             foreach (var rows in Reads.GroupBy(row => (row.Default, row.MayOverride)))
             {
                 policy = rows.Key;
-                EmbeddedEngine alone = await cluster.Nodes.StartNodeAsync(1, FaceCluster.ServicesWith(Brief));
+                EmbeddedEngine alone = await cluster.Nodes.StartNodeAsync(1, FrontEndCluster.ServicesWith(Brief));
                 await RealCluster.UntilAsync(() => Task.FromResult(alone.Metrics.AppliedIndex > 0));
                 string?[] mistakes = await Task.WhenAll(
                     from row in rows
-                    from face in AllFaces
-                    let expected = face switch { Face.Embedded => row.Embedded, Face.Native => row.Native, Face.Http => row.Http, _ => row.Etcd }
-                    from read in cluster.Connect(face, timeout: expected == Waits ? Brief : null).ReadsOf("key", row.Asked)
-                    select MistakeAsync($"{face} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
+                    from frontEnd in AllFrontEnds
+                    let expected = frontEnd switch { FrontEnd.Embedded => row.Embedded, FrontEnd.Native => row.Native, FrontEnd.Http => row.Http, _ => row.Etcd }
+                    from read in cluster.Connect(frontEnd, timeout: expected == Waits ? Brief : null).ReadsOf("key", row.Asked)
+                    select MistakeAsync($"{frontEnd} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
                 Assert.True(mistakes.All(mistake => mistake is null), string.Join('\n', mistakes.OfType<string>()));
             }
         });
@@ -59,11 +59,11 @@ public sealed class OutageCases
     }
 
     [Fact]
-    public Task Without_a_majority_a_write_is_rejected_and_never_applied_or_its_outcome_is_reported_as_unknown() => FaceCluster.RunAsync(2, null, async cluster =>
+    public Task Without_a_majority_a_write_is_rejected_and_never_applied_or_its_outcome_is_reported_as_unknown() => FrontEndCluster.RunAsync(2, null, async cluster =>
     {
-        foreach (uint node in (uint[])[1, 2]) await cluster.Nodes.StartNodeAsync(node, FaceCluster.ServicesWith(Brief));
+        foreach (uint node in (uint[])[1, 2]) await cluster.Nodes.StartNodeAsync(node, FrontEndCluster.ServicesWith(Brief));
         EmbeddedEngine left = await cluster.Nodes.WaitForLeaderAsync();
-        IKeyValueClient[] stores = [.. AllFaces.Select(face => cluster.Connect(face, left, timeout: Brief))];
+        IKeyValueClient[] stores = [.. AllFrontEnds.Select(frontEnd => cluster.Connect(frontEnd, left, timeout: Brief))];
         await UntilServedAsync();
 
         await cluster.Nodes.StopNodeAsync(3 - left.NodeId);
@@ -88,10 +88,10 @@ public sealed class OutageCases
     });
 
     [Fact]
-    public Task A_node_that_stops_ends_its_watches_and_they_resume_without_a_gap_after_its_restart() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_node_that_stops_ends_its_watches_and_they_resume_without_a_gap_after_its_restart() => FrontEndCluster.RunAsync(1, null, async cluster =>
     {
-        IKeyValueClient embedded = cluster.Connect(Face.Embedded);
-        Watching[] watches = await Task.WhenAll(AllFaces.Select(face => Watching.BeginAsync(cluster.Connect(face), "key")));
+        IKeyValueClient embedded = cluster.Connect(FrontEnd.Embedded);
+        Watching[] watches = await Task.WhenAll(AllFrontEnds.Select(frontEnd => Watching.BeginAsync(cluster.Connect(frontEnd), "key")));
         long seen = await embedded.PutAsync("key", "1");
         foreach (Watching watch in watches) Assert.Equal((seen, "Put key=1"), await watch.NextAsync());
 
@@ -103,12 +103,12 @@ public sealed class OutageCases
         foreach ((_, Func<Task<string?>> read) in embedded.ReadsOf("key", null)) Assert.Equal(ErrorCodes.NotReady, await read().OutcomeAsync());
         long missed = await (await cluster.Nodes.StartNodeAsync(1)).Client.PutAsync("key", "2");
         await cluster.Nodes.WaitForLeaderAsync();
-        foreach ((Face face, Watching before) in AllFaces.Zip(watches))
+        foreach ((FrontEnd frontEnd, Watching before) in AllFrontEnds.Zip(watches))
         {
             // The native client resumes by itself.
             await using Watching ended = before;
-            if (face != Face.Native) Assert.Equal((face, ErrorCodes.NotReady), (face, await ended.NextAsync().OutcomeAsync()));
-            await using Watching? resumed = face == Face.Native ? null : await Watching.BeginAsync(cluster.Connect(face), "key", new() { FromRevision = seen + 1 });
+            if (frontEnd != FrontEnd.Native) Assert.Equal((frontEnd, ErrorCodes.NotReady), (frontEnd, await ended.NextAsync().OutcomeAsync()));
+            await using Watching? resumed = frontEnd == FrontEnd.Native ? null : await Watching.BeginAsync(cluster.Connect(frontEnd), "key", new() { FromRevision = seen + 1 });
             Assert.Equal((missed, "Put key=2"), await (resumed ?? ended).NextAsync());
         }
     });

@@ -10,9 +10,9 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task Each_revision_is_one_batch_in_order_with_the_previous_values_and_filters_asked_for(Face face)
+    public async Task Each_revision_is_one_batch_in_order_with_the_previous_values_and_filters_asked_for(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         long before = await store.PutAsync($"{_at}a", "0");
         await using Watching all = await Watching.BeginAsync(store, KeyRange.Prefix(_at), new() { WithPrevious = true });
         await using Watching puts = await Watching.BeginAsync(store, $"{_at}a", new() { SkipDeletes = true });
@@ -31,9 +31,9 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_watch_from_the_revision_after_a_read_misses_nothing_and_repeats_nothing_while_others_write(Face face)
+    public async Task A_watch_from_the_revision_after_a_read_misses_nothing_and_repeats_nothing_while_others_write(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         await cluster.Trusted.PutAsync(_at, "v");
         Task<long[]> writing = Task.WhenAll(Enumerable.Range(0, 50).Select(_ => cluster.Trusted.PutAsync(_at, "v").AsTask()));
 
@@ -46,9 +46,9 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_reports_that_revision(Face face)
+    public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_reports_that_revision(FrontEnd frontEnd)
     {
-        IKeyValueClient store = cluster.Connect(face);
+        IKeyValueClient store = cluster.Connect(frontEnd);
         long gone = await store.PutAsync(_at, "1"), oldest = await store.PutAsync(_at, "2"), reached;
         await store.CompactAsync(oldest);
         await store.GetAsync(_at);

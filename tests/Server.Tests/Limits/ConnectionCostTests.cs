@@ -20,7 +20,7 @@ public sealed class ConnectionCostTests
     [InlineData(0, 384)]
     [InlineData(12_000, 192)]
     public Task A_small_budget_has_few_connections_and_calls_and_long_headers_count_double(int headerLength, int calls) =>
-        FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+        FrontEndCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
         {
             Assert.Equal(128, cluster.Leader.Metrics.ClientConnectionsMax);
             using GrpcChannel channel = ChannelTo(cluster);
@@ -35,56 +35,56 @@ public sealed class ConnectionCostTests
     [Theory]
     [InlineData(true, Unknown, 600)]
     [InlineData(false, Unknown, 20_000)]
-    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresAuthentication, string path, int calls) => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresAuthentication, string path, int calls) => FrontEndCluster.RunAsync(1, null, async cluster =>
     {
         if (requiresAuthentication) await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket flooding = await ConnectAsync(cluster);
 
         await SendUntilClosedAsync(flooding, Http2Calls(path, calls, endsHeaders: true));
 
-        await cluster.Connect(Face.Grpc, user: requiresAuthentication ? "root" : null).PutAsync("key", "served");
+        await cluster.Connect(FrontEnd.Grpc, user: requiresAuthentication ? "root" : null).PutAsync("key", "served");
     });
 
     [Fact]
-    public Task An_unauthenticated_connection_cannot_take_all_calls_of_a_small_budget() => FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+    public Task An_unauthenticated_connection_cannot_take_all_calls_of_a_small_budget() => FrontEndCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-        using Socket stranger = await ConnectAsync(cluster);
+        using Socket anonymous = await ConnectAsync(cluster);
 
-        await SendUntilClosedAsync(stranger, Http2Calls("/etcdserverpb.Watch/Watch", calls: 384, endsHeaders: true));
+        await SendUntilClosedAsync(anonymous, Http2Calls("/etcdserverpb.Watch/Watch", calls: 384, endsHeaders: true));
 
-        await cluster.Connect(Face.Grpc, user: "root").PutAsync("key", "served");
+        await cluster.Connect(FrontEnd.Grpc, user: "root").PutAsync("key", "served");
     });
 
     [Fact]
-    public Task Unauthenticated_headers_must_fit_in_one_frame() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task Unauthenticated_headers_must_fit_in_one_frame() => FrontEndCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-        using Socket stranger = await ConnectAsync(cluster);
+        using Socket anonymous = await ConnectAsync(cluster);
 
-        await SendUntilClosedAsync(stranger, Http2Calls(Range, calls: 1, endsHeaders: false));
+        await SendUntilClosedAsync(anonymous, Http2Calls(Range, calls: 1, endsHeaders: false));
     });
 
     [Fact]
-    public Task Long_unauthenticated_request_headers_share_one_megabyte() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task Long_unauthenticated_request_headers_share_one_megabyte() => FrontEndCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         byte[] unendedHead = Encoding.ASCII.GetBytes($"GET /get?key={new string('k', 20_000)} HTTP/1.1\r\nNote: {new string('x', 15_000)}\r\n");
-        Socket[] strangers = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => ConnectAsync(cluster)));
+        Socket[] unauthenticated = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => ConnectAsync(cluster)));
         try
         {
-            await await Task.WhenAny(strangers.Select(stranger => SendUntilClosedAsync(stranger, unendedHead)));
+            await await Task.WhenAny(unauthenticated.Select(anonymous => SendUntilClosedAsync(anonymous, unendedHead)));
 
-            await cluster.Connect(Face.Http, user: "root").PutAsync("key", "served");
+            await cluster.Connect(FrontEnd.Http, user: "root").PutAsync("key", "served");
         }
         finally
         {
-            Array.ForEach(strangers, stranger => stranger.Dispose());
+            Array.ForEach(unauthenticated, anonymous => anonymous.Dispose());
         }
     });
 
     [Fact]
-    public Task A_new_connection_with_a_token_opens_many_streams_concurrently() => FaceCluster.RunAsync(1, null, async cluster =>
+    public Task A_new_connection_with_a_token_opens_many_streams_concurrently() => FrontEndCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using GrpcChannel login = ChannelTo(cluster), channel = ChannelTo(cluster);
@@ -94,28 +94,28 @@ public sealed class ConnectionCostTests
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded, Face.Gateway])]
-    public Task Unauthenticated_connections_are_evicted_for_a_user_and_users_keep_their_slots(Face face) =>
-        FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 4, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded, FrontEnd.Gateway])]
+    public Task Unauthenticated_connections_are_evicted_for_a_user_and_users_keep_their_slots(FrontEnd frontEnd) =>
+        FrontEndCluster.RunAsync(1, options => options.Limits.MaxConnections = 4, async cluster =>
         {
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-            IKeyValueClient first = cluster.Connect(face, user: "root");
+            IKeyValueClient first = cluster.Connect(frontEnd, user: "root");
             await first.PutAsync("key", "first");
             using Socket oldest = await ConnectAsync(cluster);
             Task closed = SendUntilClosedAsync(oldest, Http2Calls(Range, calls: 0, endsHeaders: true), RealCluster.WaitLimit);
             await RealCluster.UntilAsync(() => Task.FromResult(cluster.Leader.Metrics.ClientConnections == 2));
             using Socket second = await ConnectAsync(cluster), third = await ConnectAsync(cluster);
-            foreach (Socket stranger in (Socket[])[second, third]) await stranger.SendAsync(Http2Calls(Range, calls: 0, endsHeaders: true));
+            foreach (Socket anonymous in (Socket[])[second, third]) await anonymous.SendAsync(Http2Calls(Range, calls: 0, endsHeaders: true));
             await RealCluster.UntilAsync(() => Task.FromResult(cluster.Leader.Metrics.ClientConnections == 4));
 
-            IKeyValueClient next = cluster.Connect(Face.Native, user: "root");
+            IKeyValueClient next = cluster.Connect(FrontEnd.Native, user: "root");
             await RealCluster.UntilAsync(async () => await next.PutAsync("key", "next").OutcomeAsync() == Cases.Ok);
 
             // The first user's connection is even older, and would otherwise have been closed instead of this one.
             await closed;
         });
 
-    private static GrpcChannel ChannelTo(FaceCluster cluster) => GrpcChannel.ForAddress(
+    private static GrpcChannel ChannelTo(FrontEndCluster cluster) => GrpcChannel.ForAddress(
         $"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
 
     /// <summary>The stream stays open until its channel is disposed of.</summary>
@@ -125,7 +125,7 @@ public sealed class ConnectionCostTests
         Assert.False((await GrpcNode.NextAsync(stream.ResponseStream).WaitAsync(RealCluster.WaitLimit)).Canceled);
     }
 
-    private static async Task<Socket> ConnectAsync(FaceCluster cluster)
+    private static async Task<Socket> ConnectAsync(FrontEndCluster cluster)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPEndPoint.Parse(cluster.Nodes.Endpoints[0]));

@@ -26,70 +26,70 @@ public sealed class OwnerTests : IDisposable
     public void Dispose() => _held.ForEach(static held => held.Dispose());
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(Face face) => RunAsync(FewConnections, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "noisy");
 
         DEngineException rejection = await Assert.ThrowsAnyAsync<DEngineException>(
-            () => cluster.Connect(face, user: "noisy", timeout: TimeSpan.FromSeconds(1)).PutAsync("own/k", "v").AsTask());
+            () => cluster.Connect(frontEnd, user: "noisy", timeout: TimeSpan.FromSeconds(1)).PutAsync("own/k", "v").AsTask());
 
         // A native client tries other nodes until its timeout expires.
-        Assert.Equal(face == Face.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, rejection.Code);
-        await cluster.Connect(face, user: "app").PutAsync("own/k", "v");
-        await cluster.Connect(face, user: "root").PutAsync("k", "v");
+        Assert.Equal(frontEnd == FrontEnd.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, rejection.Code);
+        await cluster.Connect(frontEnd, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(frontEnd, user: "root").PutAsync("k", "v");
         Assert.InRange(cluster.Leader.Metrics.ClientConnections, 1, Places);
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(Face face) => RunAsync(FewConnections, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         // A native client that has lost its connection must give up before the idle connection of app ends and frees a slot.
-        IKeyValueClient holder = cluster.Connect(face, user: "noisy", timeout: RealCluster.WaitLimit / 3);
+        IKeyValueClient holder = cluster.Connect(frontEnd, user: "noisy", timeout: RealCluster.WaitLimit / 3);
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
         List<Watching> leaked = [];
-        while (cluster.Leader.Metrics.ClientConnections < Places) leaked.Add(await Watching.BeginAsync(cluster.Connect(Face.Native, user: "noisy"), "own/k"));
+        while (cluster.Leader.Metrics.ClientConnections < Places) leaked.Add(await Watching.BeginAsync(cluster.Connect(FrontEnd.Native, user: "noisy"), "own/k"));
 
-        await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
         Assert.NotNull(await holder.RenewLeaseAsync(lease));
         foreach (Watching watch in leaked) await watch.DisposeAsync();
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task A_connection_with_a_watch_outlasts_the_idle_ones_of_its_user(Face face) => RunAsync(FewConnections, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task A_connection_with_a_watch_outlasts_the_idle_ones_of_its_user(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
-        await using Watching watch = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
+        await using Watching watch = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
         await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
 
-        long written = await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+        long written = await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
         Assert.Equal(written, (await watch.NextAsync()).Revision);
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task The_longest_idle_connection_is_evicted_rather_than_the_oldest(Face face) => RunAsync(FewConnections, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task The_longest_idle_connection_is_evicted_rather_than_the_oldest(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
-        IKeyValueClient oldest = cluster.Connect(face, user: "noisy");
+        IKeyValueClient oldest = cluster.Connect(frontEnd, user: "noisy");
         await oldest.PutAsync("own/k", "v");
         await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
         await oldest.PutAsync("own/k", "v");
 
-        await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
         await oldest.PutAsync("own/k", "v");
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task An_administrator_is_admitted_although_no_connection_can_be_evicted(Face face) => RunAsync(FewConnections, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task An_administrator_is_admitted_although_no_connection_can_be_evicted(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "root");
-        await cluster.Connect(face, user: "root").PutAsync("k", "v");
+        await cluster.Connect(frontEnd, user: "root").PutAsync("k", "v");
     });
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class OwnerTests : IDisposable
     }
 
     [Fact]
-    public Task Without_authentication_the_address_with_the_most_connections_yields_to_others_and_can_still_run_top() => FaceCluster.RunAsync(1, FewConnections, async cluster =>
+    public Task Without_authentication_the_address_with_the_most_connections_yields_to_others_and_can_still_run_top() => FrontEndCluster.RunAsync(1, FewConnections, async cluster =>
     {
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
@@ -128,12 +128,12 @@ public sealed class OwnerTests : IDisposable
     [Fact]
     public Task Deleting_a_user_closes_only_that_users_connections() => RunAsync(configure: null, async cluster =>
     {
-        foreach (Face face in (Face[])[Face.Http, Face.Grpc])
+        foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Grpc])
         {
-            foreach (string user in (string[])["noisy", "app"]) await cluster.Connect(face, user: user).PutAsync("own/k", "v");
+            foreach (string user in (string[])["noisy", "app"]) await cluster.Connect(frontEnd, user: user).PutAsync("own/k", "v");
         }
 
-        await cluster.Connect(Face.Native, user: "noisy").PutAsync("own/k", "v");
+        await cluster.Connect(FrontEnd.Native, user: "noisy").PutAsync("own/k", "v");
         Assert.Equal((3, 2), (ConnectionsOf("noisy"), ConnectionsOf("app")));
 
         await cluster.Trusted.Auth.DeleteUserAsync("noisy");
@@ -145,16 +145,16 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(Face face) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(FrontEnd frontEnd) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
     {
-        await using Watching first = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
-        await using Watching newest = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
+        await using Watching first = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
+        await using Watching newest = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
 
-        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(face, user: "app"), "own/k");
+        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "app"), "own/k");
 
         await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Select(static watch => watch.Owner.User).Order().SequenceEqual(["app", "noisy"]));
-        await using Watching ofRoot = await Watching.BeginAsync(cluster.Connect(face, user: "root"), "own/k");
+        await using Watching ofRoot = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "root"), "own/k");
         long written = await cluster.Trusted.PutAsync("own/k", "v");
         foreach (Watching watch in (Watching[])[first, admitted, ofRoot]) Assert.Equal(written, (await watch.NextAsync()).Revision);
     });
@@ -167,7 +167,7 @@ public sealed class OwnerTests : IDisposable
         while (!responses.Contains(HttpStatusCode.TooManyRequests))
             responses.Add(Held(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
 
-        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(Face.Http, user: "app"), "own/k");
+        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(FrontEnd.Http, user: "app"), "own/k");
 
         await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Count(static watch => watch.Owner.User == "noisy") == responses.Count - 2);
     });
@@ -191,7 +191,7 @@ public sealed class OwnerTests : IDisposable
             });
             Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
 
-            await cluster.Connect(Face.Grpc, user: newcomer).PutAsync("own/k", "v");
+            await cluster.Connect(FrontEnd.Grpc, user: newcomer).PutAsync("own/k", "v");
         });
 
     [Fact]
@@ -222,7 +222,7 @@ public sealed class OwnerTests : IDisposable
         for (int i = 0; i < 9; i++) await KeepAliveAsync(leaking);
 
         KeepAlive healthy = await KeepAliveAsync(Channel(cluster, token));
-        await cluster.Connect(Face.Grpc, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(FrontEnd.Grpc, user: "app").PutAsync("own/k", "v");
 
         await RenewAsync(healthy);
     });
@@ -235,7 +235,7 @@ public sealed class OwnerTests : IDisposable
         for (int i = 0; i < 7; i++) await KeepAliveAsync(leaking);
         KeepAlive[] streams = [await KeepAliveAsync(healthy), await KeepAliveAsync(healthy)];
 
-        await cluster.Connect(Face.Grpc, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(FrontEnd.Grpc, user: "app").PutAsync("own/k", "v");
 
         await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") < 9);
         foreach (KeepAlive stream in streams) await RenewAsync(stream);
@@ -244,13 +244,13 @@ public sealed class OwnerTests : IDisposable
     [Fact]
     public Task A_write_is_certainly_not_applied_if_a_full_node_rejects_the_authentication_that_precedes_it() => RunAsync(FewConnections, async cluster =>
     {
-        IKeyValueClient client = cluster.Connect(Face.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
+        IKeyValueClient client = cluster.Connect(FrontEnd.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
         await TokenOfAsync(cluster, "noisy");
         await client.PutAsync("own/k", "opens the session");
         await LeakAsync(cluster, "noisy", Places - 1);
 
         // The connection that has been idle longest is evicted, and the client reconnects.
-        await cluster.Connect(Face.Http, user: "app").PutAsync("own/other", "v");
+        await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/other", "v");
         await Assert.ThrowsAnyAsync<DEngineException>(() => client.GetAsync("own/k").AsTask());
 
         await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("own/k", "v").AsTask());
@@ -292,7 +292,7 @@ public sealed class OwnerTests : IDisposable
 
     private static void FewConnections(DEngineOptions options) => options.Limits.MaxConnections = Places;
 
-    private static Task RunAsync(Action<DEngineOptions>? configure, Func<FaceCluster, Task> test) => FaceCluster.RunAsync(1, configure, async cluster =>
+    private static Task RunAsync(Action<DEngineOptions>? configure, Func<FrontEndCluster, Task> test) => FrontEndCluster.RunAsync(1, configure, async cluster =>
     {
         await SecureAsync(cluster.Trusted.Auth);
         await test(cluster);
@@ -304,7 +304,7 @@ public sealed class OwnerTests : IDisposable
         await SecuredNode.AddUserAsync(auth, "noisy", new KeyPermission(KeyRange.Prefix("own/"), KeyAccess.ReadWrite));
     }
 
-    private static Task<string> TokenOfAsync(FaceCluster cluster, string user) =>
+    private static Task<string> TokenOfAsync(FrontEndCluster cluster, string user) =>
         cluster.Leader.Parts.Authentication.IssueTokenAsync(user, SecuredNode.PasswordOf(user), "test", CancellationToken.None);
 
     private static async Task<HttpStatusCode> GetAsync(HttpClient http, Uri address)
@@ -314,7 +314,7 @@ public sealed class OwnerTests : IDisposable
     }
 
     /// <summary>Fills connection slots with idle connections, by default all of them.</summary>
-    private async Task LeakAsync(FaceCluster cluster, string? user, int count = Places)
+    private async Task LeakAsync(FrontEndCluster cluster, string? user, int count = Places)
     {
         string? token = user is null ? null : await TokenOfAsync(cluster, user);
         for (int i = 0; i < count; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));
@@ -327,17 +327,17 @@ public sealed class OwnerTests : IDisposable
         return stream;
     }
 
-    private async Task<int> CallsOfAsync(FaceCluster cluster, string user)
+    private async Task<int> CallsOfAsync(FrontEndCluster cluster, string user)
     {
         using HttpClient root = Http(cluster, await TokenOfAsync(cluster, "root"));
         TopResponse top = JsonSerializer.Deserialize(await root.GetStringAsync(new Uri("/top", UriKind.Relative)), TopJson.Default.TopResponse)!;
         return top.Held!.Owners.Where(owner => owner.User == user).Sum(static owner => owner.Calls);
     }
 
-    private GrpcChannel Channel(FaceCluster cluster, string token) =>
+    private GrpcChannel Channel(FrontEndCluster cluster, string token) =>
         Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token) }));
 
-    private HttpClient Http(FaceCluster cluster, string? token, string from = "127.0.0.1")
+    private HttpClient Http(FrontEndCluster cluster, string? token, string from = "127.0.0.1")
     {
         HttpClient http = Held(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
         (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.WaitLimit);

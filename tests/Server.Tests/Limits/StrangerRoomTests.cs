@@ -21,34 +21,34 @@ public sealed class UnauthenticatedLimitTests
     [InlineData("/v3/watch", false)]
     [InlineData("/v3/auth/authenticate", false)]
     public Task Unfinished_unauthenticated_requests_take_no_memory_from_a_user(string path, bool sharesConnectionWithUser) =>
-        FaceCluster.RunAsync(1, options => options.Backpressure.MaxPendingWriteBytes = 1 << 20, async cluster =>
+        FrontEndCluster.RunAsync(1, options => options.Backpressure.MaxPendingWriteBytes = 1 << 20, async cluster =>
         {
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-            using HttpClient stranger = ClientOf(cluster);
-            if (sharesConnectionWithUser) await LogInAsync(stranger);
+            using HttpClient anonymous = ClientOf(cluster);
+            if (sharesConnectionWithUser) await LogInAsync(anonymous);
             using CancellationTokenSource end = new();
             List<Task<bool>> rejections = [];
             while (rejections.Count < RequestsMax && !IsFull())
             {
                 UnfinishedBody body = new(isGrpc: !path.StartsWith("/v3", StringComparison.Ordinal));
-                rejections.Add(IsRejectedAsync(stranger, path, body, end.Token));
+                rejections.Add(IsRejectedAsync(anonymous, path, body, end.Token));
                 await Task.WhenAny(body.Sent, rejections[^1]);
             }
 
             await Waiting.UntilAsync(IsFull);
 
-            foreach (Face face in (Face[])[Face.Http, Face.Grpc, Face.Gateway]) await cluster.Connect(face, user: "root").PutAsync("key", new string('v', 600_000));
+            foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Grpc, FrontEnd.Gateway]) await cluster.Connect(frontEnd, user: "root").PutAsync("key", new string('v', 600_000));
             await end.CancelAsync();
 
             bool IsFull() => rejections.Exists(static rejection => rejection is { IsCompletedSuccessfully: true, Result: true });
         });
 
     [Fact]
-    public Task Unauthenticated_watch_streams_take_no_slot_from_a_users_watch() => FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
+    public Task Unauthenticated_watch_streams_take_no_slot_from_a_users_watch() => FrontEndCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         long revision = await cluster.Trusted.PutAsync("key", "value");
-        using HttpClient stranger = ClientOf(cluster);
+        using HttpClient anonymous = ClientOf(cluster);
         List<HttpResponseMessage> streams = [];
         try
         {
@@ -56,11 +56,11 @@ public sealed class UnauthenticatedLimitTests
             for (int stream = 0; stream < 8; stream++)
             {
                 using StringContent watch = new("""{"create_request":{"key":"a2V5"}}""");
-                streams.Add(await PostAsync(stranger, "/v3/watch", watch, CancellationToken.None));
+                streams.Add(await PostAsync(anonymous, "/v3/watch", watch, CancellationToken.None));
             }
 
-            foreach (Face face in (Face[])[Face.Http, Face.Gateway])
-                await cluster.Connect(face, user: "root").WatchAsync(KeyRange.Key("key"), new KeyWatchOptions { FromRevision = revision }).FirstAsync(static batch => batch.Events.Count > 0);
+            foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Gateway])
+                await cluster.Connect(frontEnd, user: "root").WatchAsync(KeyRange.Key("key"), new KeyWatchOptions { FromRevision = revision }).FirstAsync(static batch => batch.Events.Count > 0);
         }
         finally
         {
@@ -68,7 +68,7 @@ public sealed class UnauthenticatedLimitTests
         }
     });
 
-    private static HttpClient ClientOf(FaceCluster cluster) => new(new SocketsHttpHandler { UseProxy = false })
+    private static HttpClient ClientOf(FrontEndCluster cluster) => new(new SocketsHttpHandler { UseProxy = false })
     {
         BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}"),
         DefaultRequestVersion = HttpVersion.Version20,

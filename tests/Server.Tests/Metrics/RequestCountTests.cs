@@ -16,11 +16,11 @@ public sealed class RequestCountTests
 
     [Theory]
     [Faces]
-    public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(Face face) => FaceCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
+    public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
     {
-        (IKeyValueClient client, string node, string label) = (cluster.Connect(face), cluster.Nodes.Endpoints[0], $"face={face}".ToLowerInvariant());
-        (string put, string get) = face.IsEtcd() ? ("method=etcdserverpb.KV/Put", "method=etcdserverpb.KV/Range")
-            : face == Face.Http ? ("method=/put", "method=/get")
+        (IKeyValueClient client, string node, string label) = (cluster.Connect(frontEnd), cluster.Nodes.Endpoints[0], $"face={frontEnd}".ToLowerInvariant());
+        (string put, string get) = frontEnd.IsEtcd() ? ("method=etcdserverpb.KV/Put", "method=etcdserverpb.KV/Range")
+            : frontEnd == FrontEnd.Http ? ("method=/put", "method=/get")
             : ("method=put", "method=get");
         for (int i = 0; i < 3; i++) await client.PutAsync("key", "value");
         Assert.NotNull(await client.GetAsync("key"));
@@ -40,18 +40,18 @@ public sealed class RequestCountTests
     });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task An_unauthenticated_or_unauthorized_request_is_counted(Face face) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task An_unauthenticated_or_unauthorized_request_is_counted(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-        Assert.Equal(ErrorCodes.Unauthenticated, await cluster.Connect(face).GetAsync("own/a").OutcomeAsync());
-        Assert.Equal(ErrorCodes.PermissionDenied, await cluster.Connect(face, user: "app").PutAsync("other", "v").OutcomeAsync());
-        await Scrape.UntilAsync(cluster.Nodes.Endpoints[0], 1, Requests, $"face={face}".ToLowerInvariant(), "outcome=permission_denied");
-        Assert.True((await Scrape.OfAsync(cluster.Nodes.Endpoints[0])).Sum(Requests, $"face={face}".ToLowerInvariant(), "outcome=unauthenticated") >= 1);
+        Assert.Equal(ErrorCodes.Unauthenticated, await cluster.Connect(frontEnd).GetAsync("own/a").OutcomeAsync());
+        Assert.Equal(ErrorCodes.PermissionDenied, await cluster.Connect(frontEnd, user: "app").PutAsync("other", "v").OutcomeAsync());
+        await Scrape.UntilAsync(cluster.Nodes.Endpoints[0], 1, Requests, $"face={frontEnd}".ToLowerInvariant(), "outcome=permission_denied");
+        Assert.True((await Scrape.OfAsync(cluster.Nodes.Endpoints[0])).Sum(Requests, $"face={frontEnd}".ToLowerInvariant(), "outcome=unauthenticated") >= 1);
     });
 
     [Fact]
-    public Task Unknown_paths_share_one_series_per_front_end_and_probes_are_not_counted_as_requests() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task Unknown_paths_share_one_series_per_front_end_and_probes_are_not_counted_as_requests() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{node}") };
@@ -72,13 +72,13 @@ public sealed class RequestCountTests
 
         await Scrape.UntilAsync(node, 16, Requests);
         Scrape scrape = await Scrape.OfAsync(node);
-        Assert.Equal([6, 5, 5], ((string[])["http", "gateway", "grpc"]).Select(face => scrape.Sum(Requests, $"face={face}", "method=other")));
+        Assert.Equal([6, 5, 5], ((string[])["http", "gateway", "grpc"]).Select(frontEnd => scrape.Sum(Requests, $"face={frontEnd}", "method=other")));
         Assert.DoesNotContain("typo", scrape.Text, StringComparison.OrdinalIgnoreCase);
         Assert.Equal((10, 5), (scrape.Sum("dengine_http_requests_total", "status=404"), scrape.Sum("dengine_http_requests_total", "status=503")));
     });
 
     [Fact]
-    public Task An_application_can_observe_HTTP_responses_through_the_released_meter() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task An_application_can_observe_HTTP_responses_through_the_released_meter() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}") };
         (await http.GetAsync(new Uri("/typo", UriKind.Relative))).Dispose();
@@ -99,9 +99,9 @@ public sealed class RequestCountTests
     });
 
     [Fact]
-    public Task Calls_and_the_store_are_reported_under_the_metric_names_of_etcd() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    public Task Calls_and_the_store_are_reported_under_the_metric_names_of_etcd() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
-        (IKeyValueClient client, string node) = (cluster.Connect(Face.Grpc), cluster.Nodes.Endpoints[0]);
+        (IKeyValueClient client, string node) = (cluster.Connect(FrontEnd.Grpc), cluster.Nodes.Endpoints[0]);
         await client.PutAsync("key", "value");
         await client.PutAsync("", "value").OutcomeAsync();
         await using KeyWatch watch = await client.OpenWatchAsync("key");

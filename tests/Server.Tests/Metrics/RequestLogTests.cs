@@ -10,21 +10,21 @@ public sealed class RequestLogTests
 {
     [Theory]
     [Faces]
-    public async Task A_large_read_logs_one_line_with_its_caller_and_escaped_prefix_and_no_value(Face face)
+    public async Task A_large_read_logs_one_line_with_its_caller_and_escaped_prefix_and_no_value(FrontEnd frontEnd)
     {
         using Lines lines = new();
-        await FaceCluster.RunAsync(1, options => (options.Monitoring.LargeRequestBytes, options.Monitoring.SlowRequestMs) = (300_000, 0), async cluster =>
+        await FrontEndCluster.RunAsync(1, options => (options.Monitoring.LargeRequestBytes, options.Monitoring.SlowRequestMs) = (300_000, 0), async cluster =>
         {
             for (int i = 0; i < 4; i++) await cluster.Trusted.PutAsync($"own/\e[J\n/name7f/{i}", string.Concat(Enumerable.Repeat("hush", 25_000)));
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);
-            IKeyValueClient client = cluster.Connect(face, user: "app");
+            IKeyValueClient client = cluster.Connect(frontEnd, user: "app");
             for (int i = 0; i < 5; i++) Assert.Equal(4, (await client.GetRangeAsync(KeyRange.Prefix("own/\e[J\n/name7f/"))).Entries.Count);
             await Waiting.UntilAsync(() => !lines.Requests.IsEmpty);
         }, lines);
 
         string line = lines.Requests.First();
-        Assert.Contains($"A large request: {face.ToString().ToLowerInvariant()} ", line, StringComparison.Ordinal);
-        Assert.Contains($@"under ""own/\u001b[J | /"" from {(face == Face.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took", line, StringComparison.Ordinal);
+        Assert.Contains($"A large request: {frontEnd.ToString().ToLowerInvariant()} ", line, StringComparison.Ordinal);
+        Assert.Contains($@"under ""own/\u001b[J | /"" from {(frontEnd == FrontEnd.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took", line, StringComparison.Ordinal);
         Assert.DoesNotMatch("hush|name", line);
 
         // A second line would need a pause of ten seconds between two reads.
@@ -33,19 +33,19 @@ public sealed class RequestLogTests
 
     [Theory]
     [Faces]
-    public async Task A_write_beyond_the_time_limit_is_logged_as_slow_and_a_watch_that_outlasts_it_is_not(Face face)
+    public async Task A_write_beyond_the_time_limit_is_logged_as_slow_and_a_watch_that_outlasts_it_is_not(FrontEnd frontEnd)
     {
         using Lines lines = new();
-        await FaceCluster.RunAsync(1, options => options.Monitoring.SlowRequestMs = 1, async cluster =>
+        await FrontEndCluster.RunAsync(1, options => options.Monitoring.SlowRequestMs = 1, async cluster =>
         {
-            IKeyValueClient client = cluster.Connect(face);
+            IKeyValueClient client = cluster.Connect(frontEnd);
             await using (await client.OpenWatchAsync("other"))
             {
                 await Waiting.UntilAsync(async () => await client.PutAsync("jobs/1", new byte[400_000]) > 0
                     && lines.Requests.Any(line => line.Contains("A slow request", StringComparison.Ordinal) && line.Contains("\"jobs/\"", StringComparison.Ordinal)));
             }
 
-            string watch = face.IsEtcd() ? "method=etcdserverpb.Watch/Watch" : face == Face.Http ? "method=/watch" : "method=watch";
+            string watch = frontEnd.IsEtcd() ? "method=etcdserverpb.Watch/Watch" : frontEnd == FrontEnd.Http ? "method=/watch" : "method=watch";
             await Scrape.UntilAsync(cluster.Nodes.Endpoints[0], 1, "dengine_requests_total", watch, "outcome=ok");
         }, lines);
 

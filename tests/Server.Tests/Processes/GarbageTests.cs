@@ -100,9 +100,9 @@ public sealed class GarbageTests(ITestOutputHelper output)
             db_root_dir = "{{directory.FullName}}/db"
             log_dir = "{{directory.FullName}}/logs"
             """);
-        using (RealNode stranger = new(config))
+        using (RealNode nonMember = new(config))
         {
-            await stranger.UntilOutputContainsAsync("rejected this node");
+            await nonMember.UntilOutputContainsAsync("rejected this node");
             await cluster[1].UntilOutputContainsAsync("Closed a connection from 127.0.0.1");
 
             // The cluster accepts writes during several more connection attempts.
@@ -112,11 +112,11 @@ public sealed class GarbageTests(ITestOutputHelper output)
                 Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
                 return toFirst.Pipes.Count > rejected + 3;
             });
-            string rejection = Assert.Single(LinesWith(stranger.Output, "rejected this node"));
+            string rejection = Assert.Single(LinesWith(nonMember.Output, "rejected this node"));
             Assert.Contains("it belongs to cluster \"dengine\"", rejection, StringComparison.Ordinal);
             string closed = Assert.Single(LinesWith(cluster[1].Output, "Closed a connection from 127.0.0.1"));
             Assert.Contains("expects cluster \"another\"", closed, StringComparison.Ordinal);
-            output.WriteLine(stranger.Output);
+            output.WriteLine(nonMember.Output);
             output.WriteLine(cluster[1].Output);
         }
         directory.Delete(recursive: true);

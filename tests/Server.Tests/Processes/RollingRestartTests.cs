@@ -12,7 +12,7 @@ namespace DEngine.Server.Tests.Processes;
 /// <summary>The callers never retry. Like any client with a node list, they try the next node only if a request was certainly not accepted.</summary>
 public sealed class RollingRestartTests
 {
-    private const int CallersOfAFace = 6;
+    private const int CallersPerFrontEnd = 6;
 
     [Fact]
     public async Task Stopping_each_node_in_turn_fails_no_write_of_any_API()
@@ -21,9 +21,9 @@ public sealed class RollingRestartTests
         await cluster.PutAsync("ready", "1");
         using CancellationTokenSource enough = new();
         ConcurrentQueue<string> failures = new();
-        Func<RealCluster, int, Func<Func<Task>, Task>, Task>[] faces = [ByGrpcAsync, ByHttpAsync, NativelyAsync];
-        long[] done = new long[faces.Length * CallersOfAFace];
-        Task[] callers = [.. Enumerable.Range(0, done.Length).Select(caller => faces[caller / CallersOfAFace](cluster, caller, put => RepeatAsync(caller, put)))];
+        Func<RealCluster, int, Func<Func<Task>, Task>, Task>[] frontEnds = [ByGrpcAsync, ByHttpAsync, NativelyAsync];
+        long[] done = new long[frontEnds.Length * CallersPerFrontEnd];
+        Task[] callers = [.. Enumerable.Range(0, done.Length).Select(caller => frontEnds[caller / CallersPerFrontEnd](cluster, caller, put => RepeatAsync(caller, put)))];
 
         await UntilAllHaveWrittenAsync();
         int leader = await cluster.LeaderAsync();

@@ -14,10 +14,10 @@ public sealed class OwnQuotaTests
     private static readonly Quota OneRequestASecond = new(QuotaKind.User, "app") { RequestsPerSecond = 1 };
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task A_transaction_that_was_applied_delivers_its_values_whatever_the_rate(Face face) => RunAsync([OneRequestASecond], async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task A_transaction_that_was_applied_delivers_its_values_whatever_the_rate(FrontEnd frontEnd) => RunAsync([OneRequestASecond], async cluster =>
     {
-        IKeyValueClient app = cluster.Connect(face, user: "app");
+        IKeyValueClient app = cluster.Connect(frontEnd, user: "app");
         for (int i = 0; i < 3; i++)
         {
             long written = await cluster.Trusted.PutAsync("own/token", $"job {i}");
@@ -34,15 +34,15 @@ public sealed class OwnQuotaTests
 
     [Theory]
     [Faces]
-    public Task A_rejection_by_a_key_byte_or_lease_quota_is_counted_with_the_quota_outcome(Face face) => RunAsync(
+    public Task A_rejection_by_a_key_byte_or_lease_quota_is_counted_with_the_quota_outcome(FrontEnd frontEnd) => RunAsync(
         [new(QuotaKind.Prefix, "own/keys/") { Keys = 0 }, new(QuotaKind.Prefix, "own/bytes/") { Bytes = 1 }, new(QuotaKind.User, "app") { Leases = 0 }],
         async cluster =>
         {
-            IKeyValueClient app = cluster.Connect(face, user: "app");
+            IKeyValueClient app = cluster.Connect(frontEnd, user: "app");
             List<Task> rejected = [app.PutAsync("own/keys/k", "v").AsTask(), app.PutAsync("own/bytes/k", "v").AsTask()];
 
             // The embedding application is not a user, so the lease quota does not apply to it.
-            if (face != Face.Embedded) rejected.Add(app.GrantLeaseAsync(TimeSpan.FromHours(1)).AsTask());
+            if (frontEnd != FrontEnd.Embedded) rejected.Add(app.GrantLeaseAsync(TimeSpan.FromHours(1)).AsTask());
 
             foreach (Task request in rejected) Assert.NotNull(await Record.ExceptionAsync(() => request));
             await Waiting.UntilAsync(() => ErrorsOf(cluster).Sum(static series => series.Count) == rejected.Count);
@@ -50,10 +50,10 @@ public sealed class OwnQuotaTests
         });
 
     [Theory]
-    [Faces(Except = [Face.Embedded])]
-    public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(Face face) => RunAsync([OneRequestASecond], async cluster =>
+    [Faces(Except = [FrontEnd.Embedded])]
+    public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(FrontEnd frontEnd) => RunAsync([OneRequestASecond], async cluster =>
     {
-        IKeyValueClient app = cluster.Connect(face, user: "app", timeout: TimeSpan.FromSeconds(1));
+        IKeyValueClient app = cluster.Connect(frontEnd, user: "app", timeout: TimeSpan.FromSeconds(1));
         await Waiting.UntilAsync(async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 4).SelectMany(_ => (Task[])[app.GetAsync("own/k").AsTask(), app.PutAsync("own/k", "v").AsTask()]))
@@ -71,10 +71,10 @@ public sealed class OwnQuotaTests
         Assert.InRange(timed, 1, served);
     });
 
-    private static RequestSeries[] ErrorsOf(FaceCluster cluster) =>
+    private static RequestSeries[] ErrorsOf(FrontEndCluster cluster) =>
         [.. cluster.Leader.Metrics.Requests.Series.Where(static series => series.Outcome != RequestOutcome.Ok)];
 
-    private static Task RunAsync(Quota[] quotas, Func<FaceCluster, Task> test) => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    private static Task RunAsync(Quota[] quotas, Func<FrontEndCluster, Task> test) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         foreach (Quota quota in quotas) await QuotaAdmin.SetAsync(cluster.Leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);

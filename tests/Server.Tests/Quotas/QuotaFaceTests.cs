@@ -8,7 +8,7 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Quotas;
 
 /// <summary>Each test has its own user, who may write keys that are prefixed with its name.</summary>
-public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode>
+public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private const string Root = "--user root:secret:root";
 

@@ -40,8 +40,8 @@ public sealed class WatchApiTests(ServedNode node)
     [Fact]
     public async Task A_watch_with_a_Last_Event_ID_in_the_future_fails_with_history_changed()
     {
-        using EventSource stranger = await EventSource.OpenAsync(node.Client, "key=later", lastEventId: await node.Put("later", "0") + 1_000);
-        Assert.Equal((410, "history_changed"), (await CallResponse.Of(stranger.Response)).Error());
+        using EventSource anonymous = await EventSource.OpenAsync(node.Client, "key=later", lastEventId: await node.Put("later", "0") + 1_000);
+        Assert.Equal((410, "history_changed"), (await CallResponse.Of(anonymous.Response)).Error());
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed class Tally
     public static readonly (string Group, string Name) DatedTimers = ("service", "dated timers fired"), Calls = ("service", "calls answered");
 
     private readonly ConcurrentDictionary<(string Group, string Name), long> _counts = [];
-    private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _checked = [];
+    private readonly ConcurrentDictionary<(CallKind Kind, FrontEnd Face), long> _checked = [];
 
     /// <summary>The rare events that a long run must have counted, in addition to its responses and faults.</summary>
     public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, DatedTimers, Calls, Compactions];
@@ -24,7 +24,7 @@ internal sealed class Tally
 
     public long this[string group, string name] => _counts.GetValueOrDefault((group, name));
 
-    public long this[CallKind kind, Face face] => _checked.GetValueOrDefault((kind, face));
+    public long this[CallKind kind, FrontEnd frontEnd] => _checked.GetValueOrDefault((kind, frontEnd));
 
     public long SumOf(string group) => _counts.Where(count => count.Key.Group == group).Sum(count => count.Value);
 
@@ -32,14 +32,14 @@ internal sealed class Tally
 
     public void Add((string Group, string Name) what) => _counts.AddOrUpdate(what, 1, (_, count) => count + 1);
 
-    public void AddChecked(Call call) => _checked.AddOrUpdate((call.Kind, call.Face), 1, (_, count) => count + 1);
+    public void AddChecked(Call call) => _checked.AddOrUpdate((call.Kind, call.FrontEnd), 1, (_, count) => count + 1);
 
     public IEnumerable<string> Lines()
     {
-        Face[] faces = [.. _checked.Keys.Select(key => key.Face).Distinct().Order()];
-        yield return $"{"answers judged",-16}{string.Concat(faces.Select(face => $"{face,9}"))}";
+        FrontEnd[] frontEnds = [.. _checked.Keys.Select(key => key.Face).Distinct().Order()];
+        yield return $"{"answers judged",-16}{string.Concat(frontEnds.Select(frontEnd => $"{frontEnd,9}"))}";
         foreach (CallKind kind in Enum.GetValues<CallKind>().Where(kind => kind != CallKind.Compact))
-            yield return $"  {kind,-14}{string.Concat(faces.Select(face => $"{this[kind, face],9}"))}";
+            yield return $"  {kind,-14}{string.Concat(frontEnds.Select(frontEnd => $"{this[kind, frontEnd],9}"))}";
         foreach (var group in _counts.OrderBy(count => $"{count.Key}", StringComparer.Ordinal).GroupBy(count => count.Key.Group))
             yield return $"{group.Key}: {string.Join(", ", group.Select(count => $"{count.Value} {count.Key.Name}"))}";
     }

@@ -122,9 +122,9 @@ internal sealed class TortureRun : IDisposable
     private IEnumerable<string> Missing(long bytes) =>
     [
         .. from kind in Enum.GetValues<CallKind>()
-           from face in Link.Faces
-           where Tally[kind, face] == 0 && kind != CallKind.Compact && (kind, face) is not (CallKind.Command or CallKind.Query, Face.Grpc)
-           select $"{kind} by {face}",
+           from frontEnd in Link.FrontEnds
+           where Tally[kind, frontEnd] == 0 && kind != CallKind.Compact && (kind, frontEnd) is not (CallKind.Command or CallKind.Query, FrontEnd.Grpc)
+           select $"{kind} by {frontEnd}",
         .. Nemesis.ExpectedOf(_plan).Concat(Tally.Rarities).Where(count => Tally[count.Group, count.Name] == 0).Select(count => count.Name),
         .. bytes < 2 * TortureCluster.CacheBytes ? ["more data than cache"] : Array.Empty<string>(),
         .. Tally[Tally.Unjudged, "answers"] > Tally.Checked / 20 ? ["a verdict on nineteen answers of twenty"] : Array.Empty<string>(),

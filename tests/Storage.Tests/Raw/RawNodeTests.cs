@@ -73,12 +73,12 @@ public sealed class RawNodeTests
         using RawNode sender = Start(options, new MemoryDisk());
         using RawNode receiver = Start(options with { NodeId = 2 }, new MemoryDisk());
         using RawNode third = Start(options with { NodeId = 3 }, new MemoryDisk());
-        using RawNode stranger = Start(options with { NodeId = 2, ClusterId = "other" }, new MemoryDisk());
+        using RawNode nonMember = Start(options with { NodeId = 2, ClusterId = "other" }, new MemoryDisk());
         TimeSpan now = TimeSpan.FromSeconds(3);
         byte[] message = sender.Step(now).First(sent => sent.To == 2).Bytes.ToArray();
 
         Assert.False(third.Receive(message, now));
-        Assert.False(stranger.Receive(message, now));
+        Assert.False(nonMember.Receive(message, now));
         for (int at = 0; at < message.Length; at++)
         {
             Assert.False(receiver.Receive(message.AsSpan(0, at), now));

@@ -20,7 +20,7 @@ public sealed class KeyLease : IAsyncDisposable
 
     private readonly StoreCaller _store;
     private readonly IStoreChannel? _channel;
-    private readonly LeaseRenewalScheduler _keeper;
+    private readonly LeaseRenewalScheduler _renewalScheduler;
     private readonly long _start;
     private readonly ITimer _timer;
     private readonly Lock _gate = new();
@@ -33,12 +33,12 @@ public sealed class KeyLease : IAsyncDisposable
     private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
     {
         (_store, _channel, _start, Id, TimeToLive, Time) = (store, granted.Origin.Channel as IStoreChannel, sentAt, granted.Id, granted.TimeToLive, time);
-        _keeper = new LeaseRenewalScheduler(TimeToLive, TimeSpan.Zero, _channel?.History ?? default, time.GetElapsedTime(sentAt));
+        _renewalScheduler = new LeaseRenewalScheduler(TimeToLive, TimeSpan.Zero, _channel?.History ?? default, time.GetElapsedTime(sentAt));
         _timer = time.CreateTimer(_ => Step(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _disposal = new Lazy<Task>(() =>
         {
             Task waiting = Call.After(_revoked.Task, DisposalTimeMax, Time).AsTask();
-            Step(_keeper.Release);
+            Step(_renewalScheduler.Release);
             return waiting;
         });
     }
@@ -70,7 +70,7 @@ public sealed class KeyLease : IAsyncDisposable
     {
         get
         {
-            lock (_gate) return _keeper.TrustedUntil - Time.GetElapsedTime(_start);
+            lock (_gate) return _renewalScheduler.TrustedUntil - Time.GetElapsedTime(_start);
         }
     }
 
@@ -140,10 +140,10 @@ public sealed class KeyLease : IAsyncDisposable
     }
 
     /// <summary>Waits before a request that depends on this lease is retried.</summary>
-    internal Call<bool> PauseAsync(CancellationToken cancellationToken) => Call.PauseAsync(_keeper.RetryPause, Time, cancellationToken);
+    internal Call<bool> PauseAsync(CancellationToken cancellationToken) => Call.PauseAsync(_renewalScheduler.RetryPause, Time, cancellationToken);
 
     /// <summary>Waits for the time that the holder of a lost lease has before the store frees its locks.</summary>
-    internal Call<bool> PauseForHolderAsync() => Call.PauseAsync(_keeper.Margin, Time, Loss.Ending);
+    internal Call<bool> PauseForHolderAsync() => Call.PauseAsync(_renewalScheduler.Margin, Time, Loss.Ending);
 
     /// <summary>Marks the lease as lost now if its cluster has been restored, instead of at the next renewal.</summary>
     internal void CheckHistory()
@@ -166,16 +166,16 @@ public sealed class KeyLease : IAsyncDisposable
         lock (_gate)
         {
             now = Time.GetElapsedTime(_start);
-            _keeper.OnHistory(_history = history);
+            _renewalScheduler.OnHistory(_history = history);
             input?.Invoke(now);
-            steps = _keeper.Tick(now);
-            _timer.Change(_keeper.NextDeadline - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            steps = _renewalScheduler.Tick(now);
+            _timer.Change(_renewalScheduler.NextDeadline - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
         // Notify the holder before a revocation frees its locks.
         if (steps.HasFlag(LeaseSteps.Revoke)) Loss.AnnounceAndWait();
         else if (steps.HasFlag(LeaseSteps.Lose)) Loss.Announce();
-        if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.RenewalTimeout);
+        if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_renewalScheduler.RenewalTimeout);
         if (steps.HasFlag(LeaseSteps.Renew)) _ = RenewAsync(now);
         if (steps.HasFlag(LeaseSteps.Revoke)) _ = RevokeAsync();
     }
@@ -197,9 +197,9 @@ public sealed class KeyLease : IAsyncDisposable
 
         Step(exists switch
         {
-            true => now => _keeper.OnRenewed(sentAt, now),
-            false => _ => _keeper.OnGone(),
-            null => now => _keeper.OnRenewalFailed(sentAt, now),
+            true => now => _renewalScheduler.OnRenewed(sentAt, now),
+            false => _ => _renewalScheduler.OnGone(),
+            null => now => _renewalScheduler.OnRenewalFailed(sentAt, now),
         });
         Renewed?.Invoke();
         return true;
@@ -218,7 +218,7 @@ public sealed class KeyLease : IAsyncDisposable
             bool mayPass = TransientErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
 
             // A stopped node does not come back, and a retry timer would keep it in memory.
-            if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);
+            if (mayPass && !HasNodeStopped) Step(_renewalScheduler.OnRevocationFailed);
         }
 
         return _revoked.TrySetResult();

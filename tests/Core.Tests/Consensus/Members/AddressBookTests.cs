@@ -15,8 +15,8 @@ public sealed class AddressBookTests
 {
     private static readonly NodeId N1 = new(1);
     private static readonly NodeId N2 = new(2);
-    private static readonly NodeId Guest = new(9);
-    private static readonly TimeSpan GuestTime = TimeSpan.FromSeconds(20);
+    private static readonly NodeId NonMember = new(9);
+    private static readonly TimeSpan NonMemberTime = TimeSpan.FromSeconds(20);
     private static readonly Member Own = new(N1, MembershipRole.Voter, Address: "own:1");
     private static readonly Member Peer = new(N2, MembershipRole.Voter, Address: "log:1");
 
@@ -30,7 +30,7 @@ public sealed class AddressBookTests
             N1, new Membership([Own, Peer, new Member(new NodeId(3), MembershipRole.Voter, Address: "third:1")]), new RaftOptions(), default, new RaftLog(),
             new DeterministicRandom(1), TimeSpan.Zero, directory: new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None),
             listed: new Membership([Own, Peer with { Address = "file:1" }]));
-        _book = new AddressBook(_raft, _links, GuestTime);
+        _book = new AddressBook(_raft, _links, NonMemberTime);
         _book.Refresh(TimeSpan.Zero);
     }
 
@@ -55,21 +55,21 @@ public sealed class AddressBookTests
     [Fact]
     public void A_non_member_is_kept_for_a_fixed_time_after_its_last_use_and_no_longer()
     {
-        _book.Keep(Guest, "hint:1");
-        _book.Refresh(GuestTime / 2);
-        _book.Keep(Guest);
-        _book.Refresh(GuestTime);
-        Assert.Equal("hint:1", _links.To(Guest));
-        _book.Refresh(GuestTime * 1.5);
-        Assert.Null(_links.To(Guest));
+        _book.Keep(NonMember, "hint:1");
+        _book.Refresh(NonMemberTime / 2);
+        _book.Keep(NonMember);
+        _book.Refresh(NonMemberTime);
+        Assert.Equal("hint:1", _links.To(NonMember));
+        _book.Refresh(NonMemberTime * 1.5);
+        Assert.Null(_links.To(NonMember));
     }
 
     [Fact]
     public void A_new_hint_replaces_the_old_one()
     {
-        _book.Keep(Guest, "old:1");
-        _book.Keep(Guest, "new:1");
-        Assert.Equal("new:1", _links.To(Guest));
+        _book.Keep(NonMember, "old:1");
+        _book.Keep(NonMember, "new:1");
+        Assert.Equal("new:1", _links.To(NonMember));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class AddressBookTests
     {
         for (uint id = 100; id < 132; id++) _book.Keep(new NodeId(id), $"guest:{id}");
         _book.Keep(new NodeId(100));
-        _book.Keep(Guest, "hint:1");
+        _book.Keep(NonMember, "hint:1");
         Assert.Equal(("guest:100", null, "guest:102"), (_links.To(new NodeId(100)), _links.To(new NodeId(101)), _links.To(new NodeId(102))));
     }
 
@@ -99,7 +99,7 @@ public sealed class AddressBookTests
         _raft.OnAppendRequest(N2, default(AppendRequest) with { Term = 1, EntryCount = 1 }, [entry], TimeSpan.Zero);
         _book.Refresh(TimeSpan.Zero);
         Assert.Equal("third:1", _links.To(new NodeId(3)));
-        _book.Refresh(GuestTime);
+        _book.Refresh(NonMemberTime);
         Assert.Null(_links.To(new NodeId(3)));
     }
 

@@ -13,7 +13,7 @@ public sealed class RouteChangeTests
 
     public RouteChangeTests()
     {
-        _book = new AddressBook(_n1.Raft, _n1, guestTime: Ms(1000));
+        _book = new AddressBook(_n1.Raft, _n1, nonMemberRetention: Ms(1000));
         _book.Refresh(Ms(0));
     }
 

@@ -81,11 +81,11 @@ public sealed class AdminRequestServerTests
     public void A_learner_cannot_lead_and_a_non_member_cannot_lead_leave_or_be_promoted()
     {
         var desk = new Desk(3, learners: 1);
-        var stranger = new NodeId(9);
+        var nonMember = new NodeId(9);
         Assert.Equal(OrderStatus.NotVoter, desk.AskAroundOneRound(MemberOrder.Transfer(N3)));
-        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Transfer(stranger)));
-        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Change([], [stranger])));
-        Assert.Equal(OrderStatus.NotJoined, desk.AskAroundOneRound(MemberOrder.Change([stranger], [])));
+        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Transfer(nonMember)));
+        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Change([], [nonMember])));
+        Assert.Equal(OrderStatus.NotJoined, desk.AskAroundOneRound(MemberOrder.Change([nonMember], [])));
     }
 
     [Fact]

@@ -209,7 +209,7 @@ public sealed class AdminRequestDecisionTests
         public Desk(ScriptedRaft leader, MemberOrder request)
         {
             (Leader, _request) = (leader, request);
-            var addresses = new AddressBook(leader.Raft, leader, guestTime: Ms(20_000));
+            var addresses = new AddressBook(leader.Raft, leader, nonMemberRetention: Ms(20_000));
             addresses.Refresh(leader.Now);
             Server = new AdminRequestServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
         }

@@ -182,7 +182,7 @@ public sealed class AdminRequestMessageTests
         public Carrier(ScriptedRaft own)
         {
             Own = own;
-            var addresses = new AddressBook(own.Raft, own, guestTime: Ms(20_000));
+            var addresses = new AddressBook(own.Raft, own, nonMemberRetention: Ms(20_000));
             var sender = new MessageSender(own.Raft, own);
             var server = new AdminRequestServer(own.Raft, addresses, new LeaderServices(own.Raft, default), sender, 0);
             Client = new AdminRequestClient(own.Raft, ScriptedRaft.Options, addresses, (_, request, now) => server.Serve(request, now), sender, firstId: 50);

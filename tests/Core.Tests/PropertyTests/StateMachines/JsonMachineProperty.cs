@@ -20,7 +20,7 @@ internal static class JsonMachineProperty
     public static void Run(DeterministicRandom random)
     {
         var dice = new TestDice(random);
-        var machine = new Keeper<string>("", new JsonSerializerOptions());
+        var machine = new HoldingMachine<string>("", new JsonSerializerOptions());
         for (int round = 0; round < Rounds; round++)
         {
             var command =
@@ -35,8 +35,8 @@ internal static class JsonMachineProperty
 
         // A lone surrogate is not valid Unicode, and feature level 0.1 cannot write it.
         string text = new([(char)dice.OneOf(0x61, 0xD800, 0xDFFF)]);
-        Expect(new Keeper<string>(text).State == text, "is wrong about its first state");
-        Expect(Thrown.By<NotSupportedException>(() => _ = new Keeper<int[]>([dice.Below(9)])) is not null, "takes a state that may change in place");
+        Expect(new HoldingMachine<string>(text).State == text, "is wrong about its first state");
+        Expect(Thrown.By<NotSupportedException>(() => _ = new HoldingMachine<int[]>([dice.Below(9)])) is not null, "takes a state that may change in place");
         (machine.Next, machine.Level) = (text, FeatureLevel.First);
         machine.Apply(new ApplyContext(1), machine.Encode(new Setting()), new StrictWriter());
         machine.Publish(1);
@@ -55,7 +55,7 @@ internal static class JsonMachineProperty
         Expect(members.All(member => json.Contains(member.Name, StringComparison.Ordinal) == member.IsUsed), $"writes {command} as {json}");
     }
 
-    private static void TryBytes(Keeper<string> machine, byte[] command, TestDice dice)
+    private static void TryBytes(HoldingMachine<string> machine, byte[] command, TestDice dice)
     {
         int kind = dice.Below(6);
         byte[] json = kind switch
@@ -81,9 +81,9 @@ internal static class JsonMachineProperty
     internal sealed record Setting(
         int Count = 0, int? Limit = null, double Ratio = 1, string? Note = null, TimeSpan Wait = default, [property: JsonRequired] int Needed = 0);
 
-    private sealed class Keeper<TState> : JsonStateMachine<TState, Setting, int>
+    private sealed class HoldingMachine<TState> : JsonStateMachine<TState, Setting, int>
     {
-        public Keeper(TState initial, JsonSerializerOptions? json = null)
+        public HoldingMachine(TState initial, JsonSerializerOptions? json = null)
             : base(initial, json) => Next = initial;
 
         /// <summary>The state that the next command produces.</summary>

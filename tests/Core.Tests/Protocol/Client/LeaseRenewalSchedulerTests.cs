@@ -8,14 +8,14 @@ public sealed class LeaseRenewalSchedulerTests
 {
     private static readonly HistoryId Home = new(Backup: 0, Root: 1, Branch: 1);
 
-    private readonly LeaseRenewalScheduler _keeper = new(At(300), At(0), Home, At(1));
+    private readonly LeaseRenewalScheduler _scheduler = new(At(300), At(0), Home, At(1));
 
     [Fact]
     public void A_lease_counts_from_when_its_last_renewal_was_sent_even_while_the_next_ones_hang()
     {
         RunUntil(At(250));
 
-        _keeper.OnRenewed(sentAt: At(100), At(250));
+        _scheduler.OnRenewed(sentAt: At(100), At(250));
 
         Assert.Equal(At(370), RunUntil(At(1000)).Single(step => step.Steps.HasFlag(LeaseSteps.Lose)).At);
     }
@@ -25,9 +25,9 @@ public sealed class LeaseRenewalSchedulerTests
     {
         RunUntil(At(270));
 
-        _keeper.OnRenewed(sentAt: At(250), At(271));
+        _scheduler.OnRenewed(sentAt: At(250), At(271));
 
-        Assert.True(_keeper.IsLost);
+        Assert.True(_scheduler.IsLost);
         Assert.Empty(RunUntil(At(1000)));
     }
 
@@ -36,10 +36,10 @@ public sealed class LeaseRenewalSchedulerTests
     [InlineData(60, false)]
     public void A_late_renewal_goes_to_another_node_unless_responses_have_been_slow_before(int grantSeconds, bool leaves)
     {
-        var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
-        Assert.Equal(LeaseSteps.Renew, keeper.Tick(At(100)));
+        var scheduler = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
+        Assert.Equal(LeaseSteps.Renew, scheduler.Tick(At(100)));
 
-        Assert.Equal(leaves, keeper.Tick(At(150)).HasFlag(LeaseSteps.LeaveNode));
+        Assert.Equal(leaves, scheduler.Tick(At(150)).HasFlag(LeaseSteps.LeaveNode));
     }
 
     [Theory]
@@ -47,11 +47,11 @@ public sealed class LeaseRenewalSchedulerTests
     [InlineData(99)]
     public void The_scheduler_leaves_a_silent_node_in_time_although_the_grant_was_slow(int grantSeconds)
     {
-        var keeper = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
-        keeper.Tick(At(100));
-        keeper.Tick(At(150));
+        var scheduler = new LeaseRenewalScheduler(At(300), At(0), Home, At(grantSeconds));
+        scheduler.Tick(At(100));
+        scheduler.Tick(At(150));
 
-        Assert.Equal(LeaseSteps.LeaveNode | LeaseSteps.Renew, keeper.Tick(At(200)));
+        Assert.Equal(LeaseSteps.LeaveNode | LeaseSteps.Renew, scheduler.Tick(At(200)));
     }
 
     [Theory]
@@ -62,23 +62,23 @@ public sealed class LeaseRenewalSchedulerTests
     [InlineData(7, 2, 2, true)]
     public void A_lease_is_lost_after_an_accepted_loss_or_a_restore(ulong backup, ulong root, ulong branch, bool isLost)
     {
-        _keeper.OnHistory(new HistoryId(backup, root, branch));
-        _keeper.Tick(At(2));
+        _scheduler.OnHistory(new HistoryId(backup, root, branch));
+        _scheduler.Tick(At(2));
 
-        Assert.Equal(isLost, _keeper.IsLost);
+        Assert.Equal(isLost, _scheduler.IsLost);
     }
 
     [Fact]
     public void A_revocation_is_retried_for_longer_than_the_TTL_but_not_forever()
     {
         TimeSpan last = At(2);
-        _keeper.Release(last);
-        Assert.Equal(LeaseSteps.Lose | LeaseSteps.Revoke, _keeper.Tick(last));
+        _scheduler.Release(last);
+        Assert.Equal(LeaseSteps.Lose | LeaseSteps.Revoke, _scheduler.Tick(last));
 
-        for (_keeper.OnRevocationFailed(last); _keeper.NextDeadline is { } next && next < At(86_400); _keeper.OnRevocationFailed(last = next))
+        for (_scheduler.OnRevocationFailed(last); _scheduler.NextDeadline is { } next && next < At(86_400); _scheduler.OnRevocationFailed(last = next))
         {
             Assert.InRange(next - last, At(0.1), At(5));
-            Assert.Equal(LeaseSteps.Revoke, _keeper.Tick(next));
+            Assert.Equal(LeaseSteps.Revoke, _scheduler.Tick(next));
         }
 
         Assert.InRange(last, At(302), At(3600));
@@ -89,7 +89,7 @@ public sealed class LeaseRenewalSchedulerTests
     private List<(TimeSpan At, LeaseSteps Steps)> RunUntil(TimeSpan end)
     {
         List<(TimeSpan, LeaseSteps)> steps = [];
-        while (_keeper.NextDeadline is { } next && next <= end) steps.Add((next, _keeper.Tick(next)));
+        while (_scheduler.NextDeadline is { } next && next <= end) steps.Add((next, _scheduler.Tick(next)));
         return steps;
     }
 }

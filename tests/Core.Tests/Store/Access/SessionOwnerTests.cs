@@ -35,11 +35,11 @@ public sealed class SessionOwnerTests
     {
         Assert.Equal(ApplyStatus.Applied, Send(_owner, 1, Put()));
         byte[] first = _reply;
-        foreach (CallerMark stranger in new[] { _other, default })
+        foreach (CallerMark otherCaller in new[] { _other, default })
         {
-            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, 1, Put()));
-            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, 2, Put(), acknowledgedBelow: 2));
-            Assert.Equal(ApplyStatus.SessionExpired, Send(stranger, SessionEnvelope.ClosingSequence, []));
+            Assert.Equal(ApplyStatus.SessionExpired, Send(otherCaller, 1, Put()));
+            Assert.Equal(ApplyStatus.SessionExpired, Send(otherCaller, 2, Put(), acknowledgedBelow: 2));
+            Assert.Equal(ApplyStatus.SessionExpired, Send(otherCaller, SessionEnvelope.ClosingSequence, []));
         }
 
         Assert.Equal(ApplyStatus.Duplicate, Send(_owner, 1, Put()));

@@ -54,7 +54,7 @@ public sealed class EtcdctlTests
         await RealCluster.UntilAsync(async () => await CountAsync(ctl, "report/") == 2 && await CountAsync(ctl, "chief/") == 2);
         await listener.UntilPrintedAsync("one");
         string kept = await ctl.GrantAsync(15);
-        using Tool keeper = ctl.Start($"lease keep-alive {kept}");
+        using Tool keepAlive = ctl.Start($"lease keep-alive {kept}");
         await ctl.RunAsync($"put kept 1 --lease={kept}");
         await ctl.RunAsync($"put abandoned 1 --lease={await ctl.GrantAsync(20)}");
         foreach (Tool watch in (Tool[])[watch1, watch2, interactive]) await watch.UntilPrintedAsync("before");

@@ -20,7 +20,7 @@ public sealed class LongTransactionTests
             string endpoint = node.Channel.Target;
             await using DEngineClient native = new(new DEngineClientOptions { Endpoints = [endpoint], TxnOperationsMax = 2000 });
             using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{endpoint}") };
-            Func<string[], Task>[] faces =
+            Func<string[], Task>[] frontEnds =
             [
                 keys => node.Engine.Client.CommitAsync(Txn.Do(keys.Select(key => Txn.Put(key, "v")))).AsTask(),
                 keys => native.CommitAsync(Txn.Do(keys.Select(key => Txn.Put(key, "v")))).AsTask(),
@@ -29,9 +29,9 @@ public sealed class LongTransactionTests
                 keys => PostAsync("/v3/kv/txn", keys.Select(key => new { request_put = new { key = Utf8(key).ToBase64() } })),
             ];
 
-            foreach ((int face, Func<string[], Task> write) in faces.Index())
+            foreach ((int frontEnd, Func<string[], Task> write) in frontEnds.Index())
             {
-                string[] keys = [.. Enumerable.Range(0, OperationsMax + 1).Select(key => $"{face}/{key}")];
+                string[] keys = [.. Enumerable.Range(0, OperationsMax + 1).Select(key => $"{frontEnd}/{key}")];
                 Assert.True(await Record.ExceptionAsync(() => write(keys)) is InvalidRequestException or RpcException or HttpRequestException);
                 await write(keys[1..]);
                 TxnResult read = await native.CommitAsync(Txn.Do(keys[..^1].Select(key => Txn.Get(key))));

@@ -10,7 +10,7 @@ using Rpc = DEngine.Etcd.Rpc;
 namespace DEngine.Server.Tests.Faces.Adapters;
 
 /// <summary>Adapts etcd's API, over gRPC or JSON. Like etcd's clients, it recognizes an error by its status and its full text.</summary>
-internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) : IKeyValueClient
+internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? password) : IKeyValueClient
 {
     private static readonly Dictionary<(StatusCode Status, string Text), string> Codes = new()
     {

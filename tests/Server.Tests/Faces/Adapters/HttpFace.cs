@@ -11,7 +11,7 @@ using Fields = System.Collections.Generic.Dictionary<string, object?>;
 namespace DEngine.Server.Tests.Faces.Adapters;
 
 /// <summary>The HTTP API, as docs/reference/http.md describes it. Every error must have the status that is listed there.</summary>
-internal sealed class HttpFace(HttpWire wire, string? user, string? password) : IKeyValueClient
+internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password) : IKeyValueClient
 {
     private static readonly Dictionary<string, int> Statuses = new()
     {

@@ -11,22 +11,22 @@ internal sealed class Volume : IDisposable
     private const int Megabytes = 256;
 
     private readonly SmallDisk _disk;
-    private readonly RealNode? _keeper;
+    private readonly RealNode? _mountHolder;
 
     public Volume(string directory, bool isSmall)
     {
         _disk = new SmallDisk(Directory.CreateDirectory(directory).FullName, Megabytes);
-        if (isSmall) _keeper = RealNode.Run([.. _disk.Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
-        Path = _keeper is null ? directory : $"/proc/{_keeper.Id}/root{directory}";
+        if (isSmall) _mountHolder = RealNode.Run([.. _disk.Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
+        Path = _mountHolder is null ? directory : $"/proc/{_mountHolder.Id}/root{directory}";
     }
 
     public string Path { get; }
 
-    public Task UntilMountedAsync() => _keeper?.UntilOutputContainsAsync("mounted") ?? Task.CompletedTask;
+    public Task UntilMountedAsync() => _mountHolder?.UntilOutputContainsAsync("mounted") ?? Task.CompletedTask;
 
-    public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_keeper!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_mountHolder!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    public void FreeUpSpace() => _disk.FreeUpSpace(_keeper!);
+    public void FreeUpSpace() => _disk.FreeUpSpace(_mountHolder!);
 
-    public void Dispose() => _keeper?.Dispose();
+    public void Dispose() => _mountHolder?.Dispose();
 }

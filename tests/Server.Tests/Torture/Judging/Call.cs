@@ -47,9 +47,9 @@ internal sealed record CallResponse(Outcome Outcome, string? Text, long Revision
 /// <summary>One request and its response.</summary>
 /// <param name="Number">A unique number, after which the call's values and lease are named.</param>
 /// <param name="Kind">The kind of request.</param>
-/// <param name="Face">The front end that it uses.</param>
+/// <param name="FrontEnd">The front end that it uses.</param>
 /// <param name="Node">The node that it is sent to, or 0 if the client chooses.</param>
-internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Node)
+internal sealed record Call(long Number, CallKind Kind, Faces.FrontEnd FrontEnd, int Node)
 {
     /// <summary>The call's operations on keys. A plain get, put or delete is described as a transaction, but sent as itself.</summary>
     public Txn? Request { get; init; }
@@ -78,7 +78,7 @@ internal sealed record Call(long Number, CallKind Kind, Faces.Face Face, int Nod
         string what = Kind == CallKind.Watch ? $"{Texts.Of(Watch.Keys)} {Texts.Of(Watch.Options)} after {Watch.After}"
             : Request is not null ? Texts.Of(Request)
             : Lease != 0 ? $"lease {Lease} of {Duration.TotalSeconds} s" : "";
-        return $"call {Number}, {Began.TotalSeconds:0.000} to {Ended.TotalSeconds:0.000} s, {Kind} by {Face} at {(Node == 0 ? "any node" : $"node {Node}")}, "
+        return $"call {Number}, {Began.TotalSeconds:0.000} to {Ended.TotalSeconds:0.000} s, {Kind} by {FrontEnd} at {(Node == 0 ? "any node" : $"node {Node}")}, "
             + $"begun after revision {Floor}: {what} => {Response.Outcome} at {Response.Revision}";
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Script
 
     public void Call(CallKind kind, CallResponse response, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
     {
-        Call call = new(Calls.Count + 1, kind, Face.Native, 1) { Request = request, Lease = lease, Duration = TimeSpan.FromSeconds(seconds), Watch = watch };
+        Call call = new(Calls.Count + 1, kind, FrontEnd.Native, 1) { Request = request, Lease = lease, Duration = TimeSpan.FromSeconds(seconds), Watch = watch };
         Calls.Add(call);
         _history.Begin(call);
         _history.End(call, response);

@@ -67,7 +67,7 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
     private static bool HasChanged(TxnResult result) =>
         result.Responses.Any(response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && HasChanged(nested)));
 
-    private Call NewCall(CallKind kind) => new(history.NextNumber(), kind, link.Face, link.Node);
+    private Call NewCall(CallKind kind) => new(history.NextNumber(), kind, link.FrontEnd, link.Node);
 
     private Task<CallResponse> GetAsync(Call call, string key, ReadConsistency consistency) => RecordAsync(call, Txn.Do(Txn.Get(key)), async () =>
         await Store.GetAsync(Utf8(key), consistency) is { } entry ? new(true, entry.Revision, [new(TxnResponseKind.Get, [entry])]) : new(true, 0, [new(TxnResponseKind.Get, [])]));

@@ -49,7 +49,7 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
 
     private Call Begin(CallKind kind, TimeSpan delay)
     {
-        Call call = new(history.NextNumber(), kind, link.Face, link.Node) { Duration = delay };
+        Call call = new(history.NextNumber(), kind, link.FrontEnd, link.Node) { Duration = delay };
         history.Begin(call);
         return call;
     }

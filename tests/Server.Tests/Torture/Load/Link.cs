@@ -5,12 +5,12 @@ using DEngine.Server.Tests.Torture.Judging;
 namespace DEngine.Server.Tests.Torture.Load;
 
 /// <summary>One front end of one node, or the native client of all nodes. It turns errors into outcomes, and serves one call at a time.</summary>
-/// <param name="face">Native, HTTP or gRPC.</param>
+/// <param name="frontEnd">Native, HTTP or gRPC.</param>
 /// <param name="node">The node id, or 0 if the client chooses.</param>
 /// <param name="addresses">A single address, unless the client chooses the node.</param>
-internal sealed class Link(Face face, int node, params string[] addresses) : IDisposable
+internal sealed class Link(FrontEnd frontEnd, int node, params string[] addresses) : IDisposable
 {
-    public static readonly Face[] Faces = [Face.Native, Face.Http, Face.Grpc];
+    public static readonly FrontEnd[] FrontEnds = [FrontEnd.Native, FrontEnd.Http, FrontEnd.Grpc];
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
@@ -22,22 +22,22 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
 
     private IDisposable? _wire;
 
-    public Face Face => face;
+    public FrontEnd FrontEnd => frontEnd;
 
     public int Node => node;
 
     public IKeyValueClient Store => Wire switch
     {
-        HttpWire http => new HttpFace(http, null, null),
-        GrpcWire grpc => new EtcdFace(grpc, null, null),
+        HttpWire http => new HttpFrontEnd(http, null, null),
+        GrpcWire grpc => new EtcdFrontEnd(grpc, null, null),
         var native => (DEngineClient)native,
     };
 
     /// <summary>A <see cref="DEngineClient"/>, an <see cref="HttpWire"/> or a <see cref="GrpcWire"/>.</summary>
-    public IDisposable Wire => _wire ??= face switch
+    public IDisposable Wire => _wire ??= frontEnd switch
     {
-        Face.Http => new HttpWire(addresses[0]),
-        Face.Grpc => new GrpcWire(addresses[0]),
+        FrontEnd.Http => new HttpWire(addresses[0]),
+        FrontEnd.Grpc => new GrpcWire(addresses[0]),
         _ => new DEngineClient(new DEngineClientOptions { Endpoints = addresses, DiscoversMembers = false, RequestTimeout = RequestTimeout }),
     };
 

@@ -27,9 +27,9 @@ internal sealed class Watcher(History history, Observer observer, Random random)
         try
         {
             // etcd's first response only confirms that the watch exists.
-            await foreach (WatchBatch batch in link.Store.WatchAsync(keys, options, enough.Token).Skip(link.Face.IsEtcd() ? 1 : 0))
+            await foreach (WatchBatch batch in link.Store.WatchAsync(keys, options, enough.Token).Skip(link.FrontEnd.IsEtcd() ? 1 : 0))
             {
-                Call call = new(history.NextNumber(), CallKind.Watch, link.Face, link.Node) { Watch = (keys, options, after) };
+                Call call = new(history.NextNumber(), CallKind.Watch, link.FrontEnd, link.Node) { Watch = (keys, options, after) };
                 history.Begin(call);
                 history.End(call, new CallResponse(Outcome.Done, Texts.List(batch.Events.Select(change => Texts.Event(batch.Revision, Change.Of(change)))), batch.Revision));
                 after = Math.Max(after, batch.Revision);

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Torture.Load;
 /// <summary>All clients of a run. Each front end of each node has its own caller, so a node that hangs blocks no other node's calls.</summary>
 internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew crew, History store, History service)
 {
-    private const int WatchersEachFace = 2;
+    private const int WatchersPerFrontEnd = 2;
 
     /// <summary>The number of callers of three nodes, plus the two whose clients choose the node.</summary>
     private const int BusyCallers = 11;
@@ -18,8 +18,8 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
     public LedgerReader Reader { get; } = new(service);
 
     /// <summary>Connects to a node's front end, or without a node creates the native client of all nodes.</summary>
-    public Link Connect(TortureNode? node = null, Face face = Face.Native) =>
-        node is null ? new(face, 0, [.. cluster.Nodes.Select(any => any.Address)]) : new(face, node.Id, node.Address);
+    public Link Connect(TortureNode? node = null, FrontEnd frontEnd = FrontEnd.Native) =>
+        node is null ? new(frontEnd, 0, [.. cluster.Nodes.Select(any => any.Address)]) : new(frontEnd, node.Id, node.Address);
 
     public KeyCaller CallerOf(Link link) => new(link, store, _observer, NewRandom(), plan.Cheats);
 
@@ -38,19 +38,19 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
 
     public Task CallStoreAsync(CancellationToken stop) => Task.WhenAll(
     [
-        .. Ways(Link.Faces).Select(way =>
+        .. Ways(Link.FrontEnds).Select(way =>
         {
             Link link = Connect(way.Node, way.Face);
             return RepeatAsync(link, way.Node, CallerOf(link).CallAsync, BusyCallers / (double)plan.Rate, stop);
         }),
-        .. Link.Faces.SelectMany(face => Enumerable.Repeat(face, WatchersEachFace)).Select(face => WatchAsync(face, NewRandom(), stop)),
+        .. Link.FrontEnds.SelectMany(frontEnd => Enumerable.Repeat(frontEnd, WatchersPerFrontEnd)).Select(frontEnd => WatchAsync(frontEnd, NewRandom(), stop)),
     ]);
 
     /// <summary>Also starts the reader of events, which stays to the end.</summary>
     public Task CallServiceAsync(CancellationToken stop)
     {
         _ = With(Connect(), link => Reader.ReadAsync(link, crew.Abort));
-        return Task.WhenAll(Ways(Face.Native, Face.Http).Select(way =>
+        return Task.WhenAll(Ways(FrontEnd.Native, FrontEnd.Http).Select(way =>
         {
             Link link = Connect(way.Node, way.Face);
             return RepeatAsync(link, way.Node, LedgerCallerOf(link).CallAsync, 5.0 * BusyCallers / plan.Rate, stop);
@@ -62,8 +62,8 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
         lock (_seeds) return new Random(_seeds.Next());
     }
 
-    private IEnumerable<(TortureNode? Node, Face Face)> Ways(params Face[] faces) =>
-        [(null, Face.Native), (null, Face.Native), .. cluster.Nodes.SelectMany(node => faces.Select(face => ((TortureNode?)node, face)))];
+    private IEnumerable<(TortureNode? Node, FrontEnd Face)> Ways(params FrontEnd[] frontEnds) =>
+        [(null, FrontEnd.Native), (null, FrontEnd.Native), .. cluster.Nodes.SelectMany(node => frontEnds.Select(frontEnd => ((TortureNode?)node, frontEnd)))];
 
     private Task With(Link link, Func<Link, Task> work) => crew.Start(async () =>
     {
@@ -80,12 +80,12 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
         }
     });
 
-    private Task WatchAsync(Face face, Random random, CancellationToken stop) => crew.Start(async () =>
+    private Task WatchAsync(FrontEnd frontEnd, Random random, CancellationToken stop) => crew.Start(async () =>
     {
         Watcher watcher = new(store, _observer, random);
         while (!stop.IsCancellationRequested)
         {
-            using Link link = Connect(face == Face.Native && random.Next(2) == 0 ? null : cluster.Voters[random.Next(cluster.Voters.Count)], face);
+            using Link link = Connect(frontEnd == FrontEnd.Native && random.Next(2) == 0 ? null : cluster.Voters[random.Next(cluster.Voters.Count)], frontEnd);
             await watcher.WatchAsync(link, stop);
         }
     });

@@ -89,7 +89,7 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     /// The budget for unauthenticated requests. It is small but not zero, because a watch with two long keys and an expired token must still be read, so that
     /// its client learns to authenticate again.
     /// </summary>
-    private readonly ByteBudget _strangerMemory = new(1 << 20);
+    private readonly ByteBudget _unauthenticatedMemory = new(1 << 20);
 
     /// <summary>The size limit of a body with one value, which allows for escaping of every other byte. Base64 is shorter.</summary>
     public long BodyBytesMax => (2L * ValueBytesMax) + (2L * KeyBytesMax) + Framing;
@@ -139,5 +139,5 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     /// Returns the budget that a large request is charged to. Some etcd methods are read without authentication, and their callers must not use up the budget
     /// of authenticated users.
     /// </summary>
-    public ByteBudget MemoryFor(HttpContext context) => Callers.LacksAuthentication(context) ? _strangerMemory : Memory;
+    public ByteBudget MemoryFor(HttpContext context) => Callers.LacksAuthentication(context) ? _unauthenticatedMemory : Memory;
 }

@@ -11,7 +11,7 @@ namespace DEngine.Etcd.Serving;
 /// <summary>Describes etcd calls, over gRPC and JSON, for the node's <see cref="RequestMeter"/>.</summary>
 internal static class EtcdCounting
 {
-    public static RequestMethod MethodOf(RequestFrontEnd face, IMethod method) => RequestMethod.Of(face, method.FullName[1..], KindOf(method), face != RequestFrontEnd.Grpc ? null : method.Type switch
+    public static RequestMethod MethodOf(RequestFrontEnd frontEnd, IMethod method) => RequestMethod.Of(frontEnd, method.FullName[1..], KindOf(method), frontEnd != RequestFrontEnd.Grpc ? null : method.Type switch
     {
         MethodType.Unary => "unary",
         MethodType.ServerStreaming => "server_stream",

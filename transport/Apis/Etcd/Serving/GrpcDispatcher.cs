@@ -72,11 +72,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (context.Method.GrpcType is not (null or "unary")) node.Handle.Parts?.View.Metrics.Requests.OnStreamOpened(context.Method);
         context.Weight = Http2CallLimits.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
-        context.IsStranger = IsStranger(context, isGrpc: method is not null);
+        context.IsUnauthenticatedCall = IsUnauthenticatedCall(context, isGrpc: method is not null);
         context.Holder = _owners.Add(OwnerOf(context, isGrpc: method is not null), context.Weight, context.Holder);
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
-        if (context.IsStranger && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
+        if (context.IsUnauthenticatedCall && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
         if (method is not null && context.Connection.IsOnTrial && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoCapacity);
@@ -97,7 +97,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Holder?.Remove(context.Weight);
         Interlocked.Add(ref _calls, -context.Weight);
         _ = context.Heap?.Add(context.HeapUse, -context.Bytes);
-        context.Connection.End(context.Http, context.Weight, context.IsStranger);
+        context.Connection.End(context.Http, context.Weight, context.IsUnauthenticatedCall);
         context.RequestMemory.TryHold(0);
         if (context.Method is { } method) Count(context, method);
         context.Http.Uninitialize();
@@ -134,7 +134,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// Returns whether the call's connection is unauthenticated. The token is checked as soon as the headers arrive, because a client may open thousands of
     /// streams before it sends a request on the first.
     /// </summary>
-    private bool IsStranger(Slot call, bool isGrpc)
+    private bool IsUnauthenticatedCall(Slot call, bool isGrpc)
     {
         if (!call.Connection.IsUnauthenticated) return false;
         _ = CallerOf(call, isGrpc);
@@ -146,7 +146,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// </summary>
     private Owner OwnerOf(Slot call, bool isGrpc)
     {
-        if (!call.IsStranger && call.Connection.Owner.User is null && node.Handle.Parts is { Authentication.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
+        if (!call.IsUnauthenticatedCall && call.Connection.Owner.User is null && node.Handle.Parts is { Authentication.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
         return call.Connection.Owner;
     }
 
@@ -261,6 +261,6 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         public bool IsFirstKeepAlive { get; set; }
 
         /// <summary>Whether the call began on an unauthenticated connection.</summary>
-        public bool IsStranger { get; set; }
+        public bool IsUnauthenticatedCall { get; set; }
     }
 }

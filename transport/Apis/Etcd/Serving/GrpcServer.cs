@@ -26,7 +26,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<ConnectionContext, ConnectionUse?> _wideConnections = [];
     private readonly GrpcMethods _methods;
-    private readonly SemaphoreSlim _strangerTurns = new(UnauthenticatedFrameThrottle.TurnsMax);
+    private readonly SemaphoreSlim _unauthenticatedTurns = new(UnauthenticatedFrameThrottle.TurnsMax);
     private readonly SemaphoreSlim _inputTurns = new(PacedInput.TurnsMax);
 
     /// <summary>
@@ -45,7 +45,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
         ConnectionDelegate Around(ConnectionDelegate http2) =>
-            LingeringClose.Around(PacedInput.Around(UnauthenticatedFrameThrottle.Around(callLimits.Around(ResponseCoalescer.Around(http2)), _strangerTurns), _inputTurns));
+            LingeringClose.Around(PacedInput.Around(UnauthenticatedFrameThrottle.Around(callLimits.Around(ResponseCoalescer.Around(http2)), _unauthenticatedTurns), _inputTurns));
     }
 
     public async Task ServeAsync(ConnectionContext connection)

@@ -17,13 +17,13 @@ namespace DEngine.Etcd.Serving;
 internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
 {
     /// <summary>The calls that every unauthenticated connection may have: a login, and the previous call, which may still be ending.</summary>
-    private const int StrangerFreeCalls = 2;
+    private const int UnauthenticatedFreeCalls = 2;
 
     /// <summary>The further calls that all unauthenticated connections share.</summary>
-    private const int StrangerCallsMax = 512;
+    private const int UnauthenticatedCallsMax = 512;
 
     /// <summary>On a small node, the shared unauthenticated calls are also limited to the node's call limit divided by this number.</summary>
-    private const int StrangerCallsShare = 4;
+    private const int UnauthenticatedCallsShare = 4;
 
     /// <summary>The half-open streams that every authenticated connection may have, in addition to the shared <see cref="HalfOpenCallsMax"/>.</summary>
     private const int HalfOpenFreeCalls = 16;
@@ -34,7 +34,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     /// <summary>How long Kestrel keeps a half-open stream after the response. It is not configurable.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
-    private readonly Pool _strangers = new(StrangerFreeCalls);
+    private readonly Pool _unauthenticated = new(UnauthenticatedFreeCalls);
     private readonly Pool _halfOpen = new(HalfOpenFreeCalls);
 
     /// <summary>The further half-open streams that all authenticated connections share.</summary>
@@ -67,7 +67,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     internal sealed class Share(Http2CallLimits callLimits, ConnectionContext connection)
     {
         private readonly ConnectionAuthentication? _authentication = connection.Features.Get<ConnectionAuthentication>();
-        private readonly StrongBox<int> _strangerCalls = new(), _halfOpenCalls = new();
+        private readonly StrongBox<int> _unauthenticatedCalls = new(), _halfOpenCalls = new();
         private bool _hasKeepAlive;
 
         public bool IsUnauthenticated => _authentication?.IsUnauthenticated == true;
@@ -84,7 +84,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
         /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
         public bool TryBeginUnauthenticated(int weight, long nodeCallsMax) =>
-            callLimits._strangers.Add(ref _strangerCalls.Value, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
+            callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, weight) <= Math.Min(UnauthenticatedCallsMax, nodeCallsMax / UnauthenticatedCallsShare) || Close();
 
         /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
         public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);
@@ -94,14 +94,14 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <summary>Records that a call's response has been sent.</summary>
         /// <param name="context">The call.</param>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
-        /// <param name="isStranger">Whether the call was counted by <see cref="TryBeginUnauthenticated"/>.</param>
-        public void End(HttpContext context, int weight, bool isStranger)
+        /// <param name="isUnauthenticated">Whether the call was counted by <see cref="TryBeginUnauthenticated"/>.</param>
+        public void End(HttpContext context, int weight, bool isUnauthenticated)
         {
             // Trailers become available, even if there are none, once the client has ended its request.
             bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
-            if (isKept && !isStranger && callLimits._halfOpen.Add(ref _halfOpenCalls.Value, weight) > callLimits.HalfOpenCallsMax) _ = Close();
-            if (isKept) _ = ReleaseLaterAsync(isStranger ? callLimits._strangers : callLimits._halfOpen, isStranger ? _strangerCalls : _halfOpenCalls, weight);
-            else if (isStranger) _ = callLimits._strangers.Add(ref _strangerCalls.Value, -weight);
+            if (isKept && !isUnauthenticated && callLimits._halfOpen.Add(ref _halfOpenCalls.Value, weight) > callLimits.HalfOpenCallsMax) _ = Close();
+            if (isKept) _ = ReleaseLaterAsync(isUnauthenticated ? callLimits._unauthenticated : callLimits._halfOpen, isUnauthenticated ? _unauthenticatedCalls : _halfOpenCalls, weight);
+            else if (isUnauthenticated) _ = callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, -weight);
         }
 
         /// <summary>

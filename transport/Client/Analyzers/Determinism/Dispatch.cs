@@ -27,8 +27,8 @@ internal sealed class Dispatch(ProjectIndex project)
         if (type is null || !type.IsInSource(project.Compilation)) return [];
 
         // The members of IEnumerable<T> hide those of IEnumerable. No loop resets its enumerator.
-        return type.AllInterfaces.Where(face => face.Name == interfaceName && face.IsIn("System")).OrderByDescending(static face => face.Arity)
-            .SelectMany(static face => face.GetMembers().OfType<IMethodSymbol>())
+        return type.AllInterfaces.Where(interfaceType => interfaceType.Name == interfaceName && interfaceType.IsIn("System")).OrderByDescending(static interfaceType => interfaceType.Arity)
+            .SelectMany(static interfaceType => interfaceType.GetMembers().OfType<IMethodSymbol>())
             .GroupBy(static method => method.Name)
             .Where(static methods => methods.Key != "Reset")
             .SelectMany(methods => TargetsOn(type, methods.First()));
@@ -52,7 +52,7 @@ internal sealed class Dispatch(ProjectIndex project)
     private static IEnumerable<IMethodSymbol> Implementations(IMethodSymbol declared, ITypeSymbol type)
     {
         IEnumerable<IMethodSymbol> slots = declared.ContainingType.TypeKind != TypeKind.Interface ? [declared] : type.AllInterfaces
-            .SelectMany(face => face.GetMembers(declared.Name))
+            .SelectMany(interfaceType => interfaceType.GetMembers(declared.Name))
             .Where(member => SymbolEqualityComparer.Default.Equals(member.OriginalDefinition, declared))
             .Select(type.FindImplementationForInterfaceMember)
             .OfType<IMethodSymbol>();

@@ -17,7 +17,7 @@ internal static class EqualityParts
 
     /// <summary>Returns whether the type is a .NET collection, or a struct that only points to its data.</summary>
     public static bool IsCollection(ITypeSymbol type) => type is IArrayTypeSymbol || (type.IsIn("System") && !type.IsString()
-        && (type.Name is "JsonElement" or "Memory" or "ReadOnlyMemory" || type.AllInterfaces.Any(static face => face.Name == "IEnumerable")));
+        && (type.Name is "JsonElement" or "Memory" or "ReadOnlyMemory" || type.AllInterfaces.Any(static interfaceType => interfaceType.Name == "IEnumerable")));
 
     private static IEnumerable<(ITypeSymbol, ISymbol?)> Of(ITypeSymbol? declared, ISymbol? member, HashSet<ITypeSymbol> seen)
     {

@@ -11,12 +11,12 @@ internal static class InjectedCalls
 {
     public static Finding? Check(IOperation operation, ProjectIndex project)
     {
-        if (operation.Member() is not { } member || operation.Receiver() is not { Type: { TypeKind: TypeKind.Interface } face } receiver) return null;
+        if (operation.Member() is not { } member || operation.Receiver() is not { Type: { TypeKind: TypeKind.Interface } interfaceType } receiver) return null;
 
         // Options that are read only once are like any other constructor argument.
-        if (face.IsIn("System") || face.IsIn("DEngine") || face.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
+        if (interfaceType.IsIn("System") || interfaceType.IsIn("DEngine") || interfaceType.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
         if (!IsInjected(receiver.Origin())) return null;
-        if (project.CodeOf(member) is not null || project.SubtypesOf(face).Any(static type => type.TypeKind != TypeKind.Interface)) return null;
+        if (project.CodeOf(member) is not null || project.SubtypesOf(interfaceType).Any(static type => type.TypeKind != TypeKind.Interface)) return null;
         return HazardOf(operation, member) is { } hazard
             ? Finding.Of(hazard, member.ShortName())
             : Finding.Of(Hazard.UnseenCode, member.ShortName(), Risk.Possible);

@@ -56,7 +56,7 @@ internal static class ServiceHandlers
         if (returnsState) return $"AddTimer<{message.Name}>";
         return method.ReturnType.IsTupleType && ResultTypeOf("DEngine.ICommand") is { } reply ? $"AddCommand<{message.Name}, {reply}>" : null;
 
-        string? ResultTypeOf(string contract) => ArgumentOf(message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)));
+        string? ResultTypeOf(string contract) => ArgumentOf(message.AllInterfaces.FirstOrDefault(interfaceType => interfaceType.IsNamed(contract)));
 
         static string? ArgumentOf(ITypeSymbol? type) => type.FirstTypeArgument()?.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
     }

@@ -46,6 +46,6 @@ internal static class ZoneUse
     /// </summary>
     private static bool IsOfCaller(IOperation? text) => text is not null
         && (text is IParameterReferenceOperation { Parameter: { Ordinal: 1, ContainingSymbol: IMethodSymbol { Name: "Apply", IsOverride: true } } }
-            || text.Type?.AllInterfaces.Any(static face => face.IsNamed("DEngine.ICommand")) == true
+            || text.Type?.AllInterfaces.Any(static interfaceType => interfaceType.IsNamed("DEngine.ICommand")) == true
             || IsOfCaller(text.Receiver()));
 }

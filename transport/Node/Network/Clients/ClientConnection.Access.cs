@@ -31,7 +31,7 @@ internal sealed partial class ClientConnection
     private const ulong LoginId = 0;
 
     /// <summary>The maximum number of pending requests on an unauthenticated connection.</summary>
-    private const int StrangerRequestsMax = 16;
+    private const int UnauthenticatedRequestsMax = 16;
 
     /// <summary>Stands in for a long request during authorization, so that such a request can be rejected without being read.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
@@ -61,7 +61,7 @@ internal sealed partial class ClientConnection
     /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
     public ConnectionAuthentication? Authentication { get; init; }
 
-    private bool IsBusyStranger => _responses.InFlight >= StrangerRequestsMax && Authentication is { IsUnauthenticated: true };
+    private bool IsAtUnauthenticatedLimit => _responses.InFlight >= UnauthenticatedRequestsMax && Authentication is { IsUnauthenticated: true };
 
     public Caller Caller
     {

@@ -100,7 +100,7 @@ internal sealed partial class ClientConnection : IFlushable
     private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
     /// <summary>Whether the reading task must wait before it accepts another request. If memory is short, a client may have fewer reads in progress.</summary>
-    private bool MustWait => (!_responses.HasCapacity || IsBusyStranger || !TryHoldReads(0)) && !_responses.IsClosed;
+    private bool MustWait => (!_responses.HasCapacity || IsAtUnauthenticatedLimit || !TryHoldReads(0)) && !_responses.IsClosed;
 
     /// <summary>
     /// Serves the connection until the client closes it, or sends something that is not a valid request. In the latter case, the result describes the problem.

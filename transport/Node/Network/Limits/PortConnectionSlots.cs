@@ -35,7 +35,7 @@ internal sealed class PortConnectionSlots(
 
     private readonly ConnectionSlots _administrators = new(Math.Max(1, spare / 2), ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default);
     private readonly ConnectionSlots _checks = new(spare);
-    private readonly ConnectionSlots _guests = new(spare);
+    private readonly ConnectionSlots _nonMembers = new(spare);
     private readonly ConcurrentDictionary<NodeId, ConnectionSlots> _members = new();
 
     /// <summary>
@@ -98,7 +98,7 @@ internal sealed class PortConnectionSlots(
     /// <summary>Gives a slot to a non-member node, which may be about to join. If it already has a client slot, it keeps that one.</summary>
     public void OnNonMember(Socket socket)
     {
-        if (_undecided.Release(socket)) _guests.Take(socket);
+        if (_undecided.Release(socket)) _nonMembers.Take(socket);
     }
 
     public void OnMember(Socket socket, NodeId member)

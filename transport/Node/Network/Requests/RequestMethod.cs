@@ -40,7 +40,7 @@ internal sealed class RequestMethod
 
     private static readonly Dictionary<(RequestFrontEnd, string), RequestMethod> Known = [];
 
-    private RequestMethod(RequestFrontEnd face, string name, MethodKind kind, string? grpcType, int index) => (FrontEnd, Name, Kind, GrpcType, Index) = (face, name, kind, grpcType, index);
+    private RequestMethod(RequestFrontEnd frontEnd, string name, MethodKind kind, string? grpcType, int index) => (FrontEnd, Name, Kind, GrpcType, Index) = (frontEnd, name, kind, grpcType, index);
 
     public RequestFrontEnd FrontEnd { get; }
 
@@ -55,13 +55,13 @@ internal sealed class RequestMethod
     public int Index { get; }
 
     /// <summary>Returns the method with this name, and creates it if necessary. This takes a lock, so a front end should cache the result.</summary>
-    public static RequestMethod Of(RequestFrontEnd face, string name, MethodKind kind = MethodKind.Timed, string? grpcType = null)
+    public static RequestMethod Of(RequestFrontEnd frontEnd, string name, MethodKind kind = MethodKind.Timed, string? grpcType = null)
     {
         lock (Known)
         {
-            if (Known.TryGetValue((face, name), out RequestMethod? known)) return known;
+            if (Known.TryGetValue((frontEnd, name), out RequestMethod? known)) return known;
             Invariant.Holds(Known.Count < CountMax, "the front ends have a bounded number of methods");
-            return Known[(face, name)] = new RequestMethod(face, name, kind, grpcType, Known.Count);
+            return Known[(frontEnd, name)] = new RequestMethod(frontEnd, name, kind, grpcType, Known.Count);
         }
     }
 }

@@ -10,14 +10,14 @@ internal sealed class StoreMethods
 {
     private readonly RequestMethod _txn, _range, _lease, _time, _compact, _users, _serviceCommand, _serviceQuery, _serviceEvents;
 
-    private StoreMethods(RequestFrontEnd face)
+    private StoreMethods(RequestFrontEnd frontEnd)
     {
         (Get, Scan, Put, Delete, Swap, _txn, _range) = (Timed("get"), Timed("scan"), Timed("put"), Timed("delete"), Timed("cas"), Timed("txn"), Timed("range"));
         (_lease, _compact, _users, Login, Session, Other) = (Timed("lease"), Timed("compact"), Timed("users"), Timed("login"), Timed("session"), Timed(RequestMethod.Other));
         (_serviceCommand, _serviceQuery, MachineCommand, MachineQuery) = (Timed("service_command"), Timed("service_query"), Timed("machine_command"), Timed("machine_query"));
-        (_time, Watch, _serviceEvents) = (Timed("time"), RequestMethod.Of(face, "watch", MethodKind.Waiting), RequestMethod.Of(face, "service_events", MethodKind.Lengthy));
+        (_time, Watch, _serviceEvents) = (Timed("time"), RequestMethod.Of(frontEnd, "watch", MethodKind.Waiting), RequestMethod.Of(frontEnd, "service_events", MethodKind.Lengthy));
 
-        RequestMethod Timed(string name) => RequestMethod.Of(face, name);
+        RequestMethod Timed(string name) => RequestMethod.Of(frontEnd, name);
     }
 
     public static StoreMethods Embedded { get; } = new(RequestFrontEnd.Embedded);

@@ -31,7 +31,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
     {
         // If the supervisor dies, the job is reparented to this process, which kills it. Existing children, such as those of a shell that ran this program with
         // exec, are spared.
-        int[] strangers = ProcessTree.ChildrenOf(Environment.ProcessId);
+        int[] otherChildren = ProcessTree.ChildrenOf(Environment.ProcessId);
         ProcessTree.AdoptOrphans();
         signals.Catch([.. Signals.Suspending, Signals.Continue]);
         supervisor.Start(words, environment, lease);
@@ -59,7 +59,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         if (supervisor.HasDied)
         {
             _witness.Dispose();
-            ProcessTree.KillDescendants(_command, strangers);
+            ProcessTree.KillDescendants(_command, otherChildren);
         }
 
         return isLost || supervisor.ExitCode != 0 ? null : await exitCode.ConfigureAwait(false);

@@ -40,7 +40,7 @@ internal sealed partial class NodeArchive : IDisposable
     private volatile ArchiveHealth? _health;
 
     /// <summary>Set when the node begins to stop.</summary>
-    private volatile ArchiveManager? _keeper;
+    private volatile ArchiveManager? _manager;
 
     private NodeArchive(IArchive archive, DEngineOptions options, ILogger log, Action<Exception> onFatal)
     {
@@ -122,7 +122,7 @@ internal sealed partial class NodeArchive : IDisposable
         // A job that failed before the shutdown gets one more attempt.
         bool Hurry(Node node, TimeSpan now)
         {
-            ArchiveWriter writer = (_keeper = node.Archive!).Writer;
+            ArchiveWriter writer = (_manager = node.Archive!).Writer;
             return writer.Failures == failures && writer.FlushBeforeStop(applied, now);
         }
     }
@@ -130,7 +130,7 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>Logs a warning if the archive may lack the latest writes. Call it after the event loop has ended.</summary>
     public void WarnOfUnarchivedWrites()
     {
-        if (_keeper is { UnarchivedIndex: > 0 } keeper) LeavesWritesOut(_log, _node, keeper.UnarchivedIndex, Archiver.Location, keeper.RestorableIndex);
+        if (_manager is { UnarchivedIndex: > 0 } manager) LeavesWritesOut(_log, _node, manager.UnarchivedIndex, Archiver.Location, manager.RestorableIndex);
     }
 
     public void Dispose()
